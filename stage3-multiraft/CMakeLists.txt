@@ -13,6 +13,7 @@ tinykv_library(stage3_raftstore
     raftstore/region_extensions.cc
     raftstore/region_size.cc
     raftstore/reporter.cc
+    raftstore/divide_work.cc
     raftstore/request_sample.cc
     raftstore/split.cc
     raftstore/stranger_policy.cc

@@ -17,6 +17,9 @@ tinykv_library(stage3_checks
     learners/learners.cc
     merges/merge_policy.cc
     merges/merges.cc
+    placement/load_plan.cc
+    placement/load_policy.cc
+    placement/store_groups.cc
     checks/record_file.cc
     checks/registrar.cc
     checks/roster.cc
@@ -47,6 +50,7 @@ tinykv_library(stage3_care
 tinykv_test(stage3_care_test
   SOURCES
     merges/merge_policy_test.cc
+    placement/load_policy_test.cc
     recovery/rebuild_plan_test.cc
     checks/first_start_test.cc
     checks/orphans_test.cc

@@ -22,6 +22,7 @@
 #include "stage3-multiraft/product/ingestion/ingest.h"
 #include "stage3-multiraft/product/learners/learners.h"
 #include "stage3-multiraft/product/merges/merges.h"
+#include "stage3-multiraft/product/placement/utilization_meter.h"
 #include "stage3-multiraft/product/ranges/store_calls.h"
 #include "stage3-multiraft/product/recovery/rebuild.h"
 #include "stage3-multiraft/product/upgrades/format_level.h"
@@ -120,6 +121,7 @@ class CheckIn final : public StoreCare {
              Metrics& metrics) override {
     store_ = &store;
     transport_ = &transport;
+    server_ = &server;
     monitor_ = &server.monitor();
     if (has_transactions_) probe_.emplace(options_, clock_, *monitor_);
     watch_.emplace(HealthWatch::Parts{
@@ -210,6 +212,10 @@ class CheckIn final : public StoreCare {
   bool HasSlowDisk() const override { return care::HasSlowDisk(watch_->own()); }
   void IngestWith(const Proposer& propose) override { ingest_ = propose; }
   uint64_t ingestions() const override { return ingestions_; }
+  void MeasureUtilization(schedulerpb::StoreStats& stats) override {
+    utilization_.Measure(load::ReadProcessUsage(), server_->OverloadWait() > Duration(0),
+                         clock_.Now(), stats);
+  }
   bool IsSuspended() const override { return check_.is_suspended(); }
   bool TrustsClock() const override { return check_.TrustsClock(); }
   bool MayRaiseSafePoint() const override { return watch_->MayRaiseSafePoint(); }
@@ -381,7 +387,9 @@ class CheckIn final : public StoreCare {
   carepb::Identity self_;
   raftstore::Store* store_ = nullptr;
   GrpcTransport* transport_ = nullptr;
+  const Server* server_ = nullptr;
   Monitor* monitor_ = nullptr;
+  placement::UtilizationMeter utilization_;  // Only the reporter uses it.
 
   // After Start(), only asking_ uses these.
   std::unique_ptr<SchedulerConnection> scheduler_;

@@ -16,6 +16,7 @@
 #include "stage3-multiraft/product/health/health_watch.h"
 #include "stage3-multiraft/product/load/load_service.h"
 #include "stage3-multiraft/product/merges/merge_policy.h"
+#include "stage3-multiraft/product/placement/load_policy.h"
 #include "stage3-multiraft/product/ranges/backup_marks.h"
 #include "stage3-multiraft/product/ranges/scheduler_services.h"
 #include "stage3-multiraft/product/raw_port/raw_port.h"
@@ -131,6 +132,7 @@ class ServedRegistrar final : public SchedulerCare {
                             .delay = config_.scheduler.merge_delay,
                             .is_allowed = [this] { return format_level() >= kLevelOfMerges; }});
   }
+  scheduler::MergePolicy load_policy() override { return placement::MakeLoadPolicy(); }
 
  private:
   template <typename Request, typename Response>

@@ -99,6 +99,14 @@ std::optional<metapb::Region> LedRegions::After(RegionId region) const {
   return next->second.report.region();
 }
 
+void LedRegions::ReportBy(RegionId region, Duration due) {
+  MutexLock lock(mutex_);
+  const auto found = regions_.find(region);
+  if (found == regions_.end() || found->second.due <= due) return;
+  queue_.erase({std::exchange(found->second.due, due), region});
+  queue_.emplace(due, region);
+}
+
 void LedRegions::ReportAll() {
   MutexLock lock(mutex_);
   queue_.clear();

@@ -42,6 +42,8 @@ class LedRegions {
   // Returns the region with the lowest id above `region`, or nothing.
   std::optional<metapb::Region> After(RegionId region) const;
 
+  // Makes a region due at the time `due`, unless it is due before.
+  void ReportBy(RegionId region, Duration due);
   // Makes all regions due, because the scheduler may not know the last reports.
   void ReportAll();
 

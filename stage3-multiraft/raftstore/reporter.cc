@@ -1,5 +1,6 @@
 #include "stage3-multiraft/raftstore/reporter.h"
 
+#include <algorithm>
 #include <exception>
 #include <optional>
 #include <set>
@@ -18,6 +19,10 @@ namespace {
 constexpr Duration kStoreInterval = std::chrono::seconds(10);
 // The reporter looks for changed regions at this interval.
 constexpr Duration kLookInterval = std::chrono::milliseconds(50);
+// A region with this much work per second, and with a hundredth of its store's work, reports at a
+// shorter interval. So the scheduler can relieve a busy store sooner.
+constexpr uint64_t kNotableWork = 1000;
+constexpr Duration kNotableInterval = std::chrono::seconds(2);
 // After an error, the reporter waits for this time.
 constexpr Duration kErrorPause = std::chrono::seconds(1);
 
@@ -72,10 +77,30 @@ class Reporter::KnownStores {
   bool lacks_store_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
+class Reporter::Splits {
+ public:
+  void Add(RegionId region) {
+    MutexLock lock(mutex_);
+    regions_.insert(region);
+  }
+  std::optional<RegionId> Take() {
+    MutexLock lock(mutex_);
+    if (regions_.empty()) return std::nullopt;
+    return regions_.extract(regions_.begin()).value();
+  }
+
+ private:
+  Mutex mutex_;
+  std::set<RegionId> regions_ ABSL_GUARDED_BY(mutex_);
+};
+
 Reporter::Reporter(Parts parts)
-    : parts_(std::move(parts)), known_(std::make_shared<KnownStores>()) {
-  parts_.scheduler.SetReceiver([&store = parts_.store, &monitor = *parts_.monitor,
-                                known = known_](const SchedulerClient::Order& order) {
+    : parts_(std::move(parts)),
+      known_(std::make_shared<KnownStores>()),
+      splits_(std::make_shared<Splits>()) {
+  parts_.scheduler.SetReceiver([&store = parts_.store, &monitor = *parts_.monitor, known = known_,
+                                splits = splits_](const SchedulerClient::Order& order) {
+    if (order.divide_work()) return splits->Add(order.region_id());
     if (known->Allow(order)) Execute(store, monitor, order);
   });
   StartCoroutine(AsioExecutor(parts_.executor), Run(), [this](const std::exception_ptr& error) {
@@ -125,6 +150,9 @@ asio::awaitable<void> Reporter::Run() {
       if (status.ok()) next_store_report = parts_.clock.Now() + kStoreInterval;
     }
     if (status.ok()) status = co_await ReportRegions();
+    // A split needs the scheduler, too. So one in each turn keeps the reports going.
+    if (const auto region = splits_->Take(); region && parts_.divide_work && status.ok())
+      co_await parts_.divide_work(*region);
     LogChange(status);
     parts_.monitor->Report(kJob, status);
     co_await SleepFor(parts_.executor, status.ok() ? kLookInterval : kErrorPause);
@@ -156,6 +184,8 @@ asio::awaitable<absl::Status> Reporter::ReportStore() {
   }
   if (!is_registered) TKV_CO_RETURN_IF_ERROR(co_await parts_.scheduler.PutStore(own));
   if (IsOver()) co_return absl::OkStatus();  // The owner may have sent a later report.
+  if (const auto all = parts_.requests.WorkOf(/*region=*/{}, Duration::min()))
+    work_ = all->reads() + all->writes();
   const schedulerpb::StoreStats stats = Measure();
   TKV_CO_RETURN_IF_ERROR(co_await parts_.scheduler.ReportStore(stats));
   MutexLock lock(mutex_);
@@ -170,14 +200,28 @@ asio::awaitable<absl::Status> Reporter::ReportRegions() {
     LedRegions::Report& report = due->report;
     TKV_CO_ASSIGN_OR_RETURN(const uint64_t bytes, SizeOf(parts_.kv, report.region()));
     report.set_approximate_size(bytes);
-    const auto rate = parts_.requests.RateOf(report.region(), due->led_since);
-    if (rate) report.set_requests_per_second(*rate);
+    AddWork(*due);
     const absl::Status status = co_await parts_.scheduler.ReportRegion(std::move(report));
     if (status.ok()) continue;
     parts_.regions.ReportAll();
     co_return status;
   }
   co_return absl::OkStatus();
+}
+
+void Reporter::AddWork(LedRegions::Due& due) {
+  const metapb::Region& region = due.report.region();
+  const auto rate = parts_.requests.RateOf(region, due.led_since);
+  if (rate) due.report.set_requests_per_second(*rate);
+  std::optional<schedulerpb::RegionWork> work = parts_.requests.WorkOf(region, due.led_since);
+  const bool is_notable =
+      work && work->reads() + work->writes() >= std::max(kNotableWork, work_ / 100);
+  // A new leader that gets requests should report their work as soon as it knows it.
+  if (is_notable || (!work && parts_.requests.RateOf(region, Duration::min()) > 0U))
+    parts_.regions.ReportBy(region.id(), parts_.clock.Now() + kNotableInterval);
+  if (is_notable && parts_.divide_work)
+    work->set_is_divisible(parts_.requests.FindSplitKey(region, 0).has_value());
+  if (work) *due.report.mutable_work() = *std::move(work);
 }
 
 schedulerpb::StoreStats Reporter::Measure() const {

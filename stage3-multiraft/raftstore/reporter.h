@@ -57,6 +57,9 @@ class Reporter {
     // disk. It may be empty. A change is reported at once.
     std::function<bool()> is_busy = {};
     Monitor* monitor = &Monitor::None();  // never null; it must outlive the store, too
+    // Begins to split a region at a key that divides its work, and reports its own errors. If it is
+    // empty, the scheduler orders no such splits.
+    std::function<asio::awaitable<void>(RegionId)> divide_work = {};
   };
 
   // Starts to report. Orders are executed until the store is closed, or `scheduler` is destroyed.
@@ -74,13 +77,15 @@ class Reporter {
   std::optional<schedulerpb::StoreStats> Stop();
 
  private:
-  // KnownStores has the stores whose addresses were learned. Orders may arrive when the reporter is
-  // gone, so they share it.
+  // KnownStores has the stores whose addresses were learned, and Splits the regions that should be
+  // split. Orders may arrive when the reporter is gone, so they share both.
   class KnownStores;
+  class Splits;
 
   asio::awaitable<void> Run();
   asio::awaitable<absl::Status> ReportStore();
   asio::awaitable<absl::Status> ReportRegions();
+  void AddWork(LedRegions::Due& due);
   schedulerpb::StoreStats Measure() const;
   // Notes that the store was removed from the cluster, and returns this as an error.
   absl::Status EndForGood();
@@ -91,7 +96,9 @@ class Reporter {
 
   const Parts parts_;
   const std::shared_ptr<KnownStores> known_;
+  const std::shared_ptr<Splits> splits_;
   bool is_busy_ = false;    // the last result of Parts::is_busy
+  uint64_t work_ = 0;       // of all regions, at the last report of the store
   bool has_error_ = false;  // whether the last reports have failed
 
   mutable Mutex mutex_;

@@ -1,109 +1,112 @@
 #include "stage3-multiraft/raftstore/request_sample.h"
 
 #include <algorithm>
-#include <iterator>
-#include <span>
+#include <cmath>
+#include <map>
 #include <utility>
 
 namespace tinykv::raftstore {
 namespace {
 
-using SortedKeys = std::span<const std::string>;
-
-SortedKeys KeysOf(const metapb::Region& region, SortedKeys keys) {
-  const auto begin = std::lower_bound(keys.begin(), keys.end(), region.start_key());
-  const auto end =
-      region.end_key().empty() ? keys.end() : std::lower_bound(begin, keys.end(), region.end_key());
-  return {begin, end};
-}
-
-// Returns the requests per second for a part of the keys of a window.
-uint64_t RateFor(SortedKeys part, uint64_t noted, SortedKeys all) {
-  constexpr auto kSeconds =
-      std::chrono::duration_cast<std::chrono::seconds>(RequestSample::kWindow).count();
-  if (all.empty()) return 0;
-  return noted * RequestSample::kRequestsPerNote * part.size() / all.size() / kSeconds;
-}
-
-// Returns which part of the keys is on the side of `key` that has fewer of them, in percent.
-size_t SmallerPart(SortedKeys keys, const std::string& key) {
-  const size_t left = std::lower_bound(keys.begin(), keys.end(), key) - keys.begin();
-  return std::min(left, keys.size() - left) * 100 / keys.size();
+uint64_t RateIn(const WeightedRequests& requests) {
+  double rate = 0;
+  for (const WeightedRequest& one : requests) rate += one.rate;
+  return static_cast<uint64_t>(std::llround(rate));
 }
 
 }  // namespace
 
-void RequestSample::Note(std::string_view key) {
-  constexpr size_t kKeysMax = 2000;
+void RequestSample::Note(SampledRequest request) {
+  constexpr size_t kRequestsMax = 500;
   MutexLock lock(mutex_);
   Advance();
   ++current_.noted;
-  if (current_.keys.size() < kKeysMax) {
-    current_.keys.emplace_back(key);
+  if (current_.requests.size() < kRequestsMax) {
+    current_.requests.push_back(std::move(request));
     return;
   }
-  // After n requests, each of them is in the sample with the same probability, kKeysMax / n
+  // After n requests, each of them is in the sample with the same probability, kRequestsMax / n
   // (Vitter's algorithm R).
   const uint64_t place = random_.Uniform(current_.noted);
-  if (place < kKeysMax) current_.keys[place] = key;
+  if (place < kRequestsMax) current_.requests[place] = std::move(request);
 }
 
 std::optional<uint64_t> RequestSample::RateOf(const metapb::Region& region, Duration led_since) {
   MutexLock lock(mutex_);
   Advance();
   if (led_since > start_ - kWindow) return std::nullopt;
-  return RateFor(KeysOf(region, last_.keys), last_.noted, last_.keys);
+  return RateIn(Collect(region, 0, kSlices));
+}
+
+std::optional<schedulerpb::RegionWork> RequestSample::WorkOf(const metapb::Region& region,
+                                                             Duration led_since) {
+  MutexLock lock(mutex_);
+  Advance();
+  // If this store has served the keys before it led the region, the region comes from a split.
+  if (led_since > start_ - kWindow && Collect(region, kSlices - 1, kSlices + 1).empty())
+    return std::nullopt;
+  double reads = 0;
+  double writes = 0;
+  for (const WeightedRequest& one : Collect(region, 0, kSlices))
+    (one.request->is_write ? writes : reads) += one.work();
+  schedulerpb::RegionWork work;
+  work.set_reads(static_cast<uint64_t>(reads));
+  work.set_writes(static_cast<uint64_t>(writes));
+  return work;
 }
 
 std::optional<std::string> RequestSample::FindSplitKey(const metapb::Region& region,
                                                        uint64_t rate_max) {
-  constexpr size_t kPercentMin = 25;
   MutexLock lock(mutex_);
   Advance();
-  const SortedKeys keys = KeysOf(region, last_.keys);
-  const SortedKeys earlier_keys = KeysOf(region, earlier_.keys);
-  if (RateFor(keys, last_.noted, last_.keys) <= rate_max ||
-      RateFor(earlier_keys, earlier_.noted, earlier_.keys) <= rate_max) {
-    return std::nullopt;
-  }
-  // Many requests may be for the middle key itself. So the next key may be the better one.
-  const std::string& middle = keys[keys.size() / 2];
-  const auto next = std::upper_bound(keys.begin(), keys.end(), middle);
-  const std::string& after = next == keys.end() ? middle : *next;
-  const auto smaller_part = [&](const std::string& key) {
-    return std::min(SmallerPart(keys, key), SmallerPart(earlier_keys, key));
-  };
-  const std::string& best = smaller_part(after) > smaller_part(middle) ? after : middle;
-  if (smaller_part(best) < kPercentMin) return std::nullopt;
-  return best;
+  const WeightedRequests last = Collect(region, 0, kSlices);
+  const WeightedRequests earlier = Collect(region, kSlices, 2 * kSlices);
+  if (RateIn(last) <= rate_max || RateIn(earlier) <= rate_max) return std::nullopt;
+  return DivideWork(earlier, last);
 }
 
 RequestSample::HotKey RequestSample::FindHotKey() {
   constexpr size_t kSamplesMin = 5;
   MutexLock lock(mutex_);
   Advance();
-  const SortedKeys all = last_.keys;
-  SortedKeys most;
-  // Scans from the beginning have the empty key.
-  for (auto run = std::upper_bound(all.begin(), all.end(), ""); run != all.end();) {
-    const SortedKeys same(
-        run, std::find_if(run, all.end(), [run](const std::string& key) { return key != *run; }));
-    if (same.size() > most.size()) most = same;
-    run += static_cast<std::ptrdiff_t>(same.size());
+  const WeightedRequests all = Collect(/*region=*/{}, 0, kSlices);
+  std::map<std::string_view, WeightedRequests> by_key;
+  for (const WeightedRequest& one : all) by_key[one.request->first_key].push_back(one);
+  by_key.erase("");  // Scans from the beginning have the empty key.
+  HotKey hot = {.rate_of_all = RateIn(all)};
+  for (const auto& [key, same] : by_key) {
+    if (same.size() < kSamplesMin || RateIn(same) <= hot.rate) continue;
+    hot.key = key;
+    hot.rate = RateIn(same);
   }
-  if (most.size() < kSamplesMin) most = {};
-  return {.key = most.empty() ? "" : most.front(),
-          .rate = RateFor(most, last_.noted, all),
-          .rate_of_all = RateFor(all, last_.noted, all)};
+  return hot;
 }
 
 void RequestSample::Advance() {
-  const int64_t ended = (clock_.Now() - start_) / kWindow;
-  start_ += ended * kWindow;
-  for (int64_t i = 0; i < std::min<int64_t>(ended, 3); ++i) {
-    std::sort(current_.keys.begin(), current_.keys.end());
-    earlier_ = std::exchange(last_, std::exchange(current_, {}));
+  const int64_t ended = (clock_.Now() - start_) / kSlice;
+  start_ += ended * kSlice;
+  for (int64_t i = 0; i < std::min<int64_t>(ended, 2 * kSlices + 1); ++i) {
+    std::ranges::stable_sort(current_.requests, {}, &SampledRequest::first_key);
+    slices_.push_front(std::exchange(current_, {}));
+    slices_.pop_back();
   }
+}
+
+WeightedRequests RequestSample::Collect(const metapb::Region& region, size_t first,
+                                        size_t end) const {
+  constexpr double kSeconds = std::chrono::duration<double>(kWindow).count();
+  WeightedRequests found;
+  for (size_t i = first; i < end; ++i) {
+    const auto& [noted, requests] = slices_[i];
+    auto next =
+        std::ranges::lower_bound(requests, region.start_key(), {}, &SampledRequest::first_key);
+    for (; next != requests.end(); ++next) {
+      if (!region.end_key().empty() && next->first_key >= region.end_key()) break;
+      found.push_back({&*next, static_cast<double>(noted * kRequestsPerNote) /
+                                   static_cast<double>(requests.size()) / kSeconds});
+    }
+  }
+  return found;
 }
 
 }  // namespace tinykv::raftstore

@@ -1,14 +1,17 @@
-// RequestSample measures how many requests each region of a store gets, and which key divides them.
+// RequestSample measures the requests to each region of a store, the work that they cause, and
+// which key divides this work.
 //
-// It counts the requests of a whole store in windows of 10 s, and keeps a random sample of their
-// keys. A region gets the same part of the requests as of the sample. So the measurement costs the
-// same for any number of regions, and is right immediately after a split.
+// It counts the requests of a whole store in slices of 2 s, and keeps a random sample of each
+// slice. The last five slices are the last window. A region gets the same part of the requests as
+// of the sample. So the measurement costs the same for any number of regions, and is right
+// immediately after a split.
 //
 // Thread-safety: safe.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,6 +21,8 @@
 #include "common/base/random.h"
 #include "common/env/clock.h"
 #include "proto/metapb.pb.h"
+#include "proto/schedulerpb.pb.h"
+#include "stage3-multiraft/raftstore/divide_work.h"
 
 namespace tinykv::raftstore {
 
@@ -39,15 +44,21 @@ class RequestSample {
     const uint64_t place = ((hash ^ (hash >> 32)) * kMultiplier) >> 32;
     return number % kRequestsPerNote == place % kRequestsPerNote;
   }
-  void Note(std::string_view key);
+  void Note(SampledRequest request);
+  // Notes a small read.
+  void Note(std::string_view key) { Note({std::string(key), std::string(key)}); }
 
   // Returns the number of requests per second to a region in the last window. Returns nothing if
   // the store has led the region only since a later time, `led_since`.
   std::optional<uint64_t> RateOf(const metapb::Region& region, Duration led_since);
 
-  // Returns a key that divides the requests to a region in two similar parts, of which each has at
-  // least a quarter. Returns nothing if there is no such key, for example because all requests are
-  // for one key, or if the region did not get more than `rate_max` requests per second.
+  // Returns the work for a region in the last window. Returns nothing if another store may have
+  // done a part of it.
+  std::optional<schedulerpb::RegionWork> WorkOf(const metapb::Region& region, Duration led_since);
+
+  // Returns a key that divides the work for a region in two similar parts (DivideWork()). Returns
+  // nothing if there is no such key, for example because all requests are for one key, or if the
+  // region did not get more than `rate_max` requests per second.
   //
   // All of this must be true in both of the last two windows. So if a client writes ascending keys,
   // the region is not split, because the requests would soon go to only one of the parts.
@@ -62,23 +73,28 @@ class RequestSample {
   HotKey FindHotKey();
 
  private:
-  struct Window {
-    uint64_t noted = 0;                  // the number of calls of Note()
-    std::vector<std::string> keys = {};  // a random part of the keys; sorted when the window ends
+  struct Slice {
+    uint64_t noted = 0;                         // the number of calls of Note()
+    std::vector<SampledRequest> requests = {};  // a random part; sorted when the slice ends
   };
+  static constexpr size_t kSlices = 5;  // in a window
+  static constexpr Duration kSlice = kWindow / int{kSlices};
 
-  // Begins a new window if the current one is over.
+  // Begins a new slice if the current one is over.
   void Advance() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Returns the requests to a region in the slices from `first` to the one before `end`.
+  WeightedRequests Collect(const metapb::Region& region, size_t first, size_t end) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const Clock& clock_;
   std::atomic<uint64_t> requests_ = 0;
 
   Mutex mutex_;
   Random random_ ABSL_GUARDED_BY(mutex_);
-  Duration start_ ABSL_GUARDED_BY(mutex_) = clock_.Now();  // of the current window
-  Window current_ ABSL_GUARDED_BY(mutex_);
-  Window last_ ABSL_GUARDED_BY(mutex_);
-  Window earlier_ ABSL_GUARDED_BY(mutex_);  // the one before the last
+  Duration start_ ABSL_GUARDED_BY(mutex_) = clock_.Now();  // of the current slice
+  Slice current_ ABSL_GUARDED_BY(mutex_);
+  // These are the slices of the last two windows, with the newest first.
+  std::deque<Slice> slices_ ABSL_GUARDED_BY(mutex_) = std::deque<Slice>(2 * kSlices);
 };
 
 }  // namespace tinykv::raftstore

@@ -126,5 +126,41 @@ TEST_F(RequestSampleTest, FindsNoKeyForAscendingWrites) {
   EXPECT_FALSE(sample_.FindSplitKey(RangeOf("", ""), 10));
 }
 
+TEST_F(RequestSampleTest, DividesTheWorkAndNotTheRequests) {
+  for (int window = 0; window < 2; ++window) {
+    for (int i = 0; i < 90; ++i) sample_.Note("a");
+    for (int i = 0; i < 10; ++i) sample_.Note({i < 5 ? "x" : "y", "z", /*cost=*/10'000});
+    clock_.Advance(RequestSample::kWindow);
+  }
+  EXPECT_EQ(sample_.FindSplitKey(RangeOf("", ""), 0), "y");
+  EXPECT_NEAR(sample_.WorkOf(RangeOf("x", ""), Duration(0))->reads(), 160'000, 1);
+  EXPECT_TRUE(sample_.WorkOf(RangeOf("x", ""), clock_.Now())) << "the region comes from a split";
+  EXPECT_FALSE(sample_.WorkOf(RangeOf("b", "c"), clock_.Now())) << "it comes from another store";
+}
+
+// The most even key would be "2/5", but the second customer's transactions cross it.
+TEST_F(RequestSampleTest, KeepsTheKeysOfTransactionsTogether) {
+  for (int window = 0; window < 2; ++window) {
+    for (int i = 0; i < 300; ++i) {
+      const std::string customer = std::to_string(1 + i % 3) + "/";
+      sample_.Note(customer + std::to_string(i % 10));
+      if (i % 10 == 0) sample_.Note({customer + "0", customer + "9", 16, /*is_write=*/true});
+    }
+    clock_.Advance(RequestSample::kWindow);
+  }
+  EXPECT_TRUE(sample_.FindSplitKey(RangeOf("", ""), 0).value().ends_with("/0"));
+}
+
+TEST_F(RequestSampleTest, FindsNoKeyIfAllTransactionsWouldCrossIt) {
+  for (int window = 0; window < 2; ++window) {
+    for (int i = 0; i < 100; ++i) {
+      sample_.Note(AnyKey(i));
+      sample_.Note({"100", "199", 16, /*is_write=*/true});
+    }
+    clock_.Advance(RequestSample::kWindow);
+  }
+  EXPECT_FALSE(sample_.FindSplitKey(RangeOf("", ""), 0));
+}
+
 }  // namespace
 }  // namespace tinykv::raftstore

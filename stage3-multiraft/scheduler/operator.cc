@@ -3,16 +3,8 @@
 namespace tinykv::scheduler {
 namespace {
 
-Order OrderFor(const RegionReport& region) {
-  Order order;
-  order.set_region_id(region.region().id());
-  *order.mutable_region_epoch() = region.region().region_epoch();
-  *order.mutable_target_peer() = region.leader();
-  return order;
-}
-
 Order Change(const RegionReport& region, eraftpb::ConfChangeType type, const metapb::Peer& peer) {
-  Order order = OrderFor(region);
+  Order order = EmptyOrderFor(region);
   order.mutable_change_peer()->set_change_type(type);
   *order.mutable_change_peer()->mutable_peer() = peer;
   return order;
@@ -44,6 +36,14 @@ Operator PlanRemoval(const RegionReport& region, const metapb::Peer& peer, Store
           .conf_ver = region.region().region_epoch().conf_ver()};
 }
 
+Order EmptyOrderFor(const RegionReport& region) {
+  Order order;
+  order.set_region_id(region.region().id());
+  *order.mutable_region_epoch() = region.region().region_epoch();
+  *order.mutable_target_peer() = region.leader();
+  return order;
+}
+
 Order AddPeer(const RegionReport& region, const metapb::Peer& peer) {
   return Change(region, eraftpb::AddNode, peer);
 }
@@ -53,7 +53,7 @@ Order RemovePeer(const RegionReport& region, const metapb::Peer& peer) {
 }
 
 Order TransferLeader(const RegionReport& region, const metapb::Peer& to) {
-  Order order = OrderFor(region);
+  Order order = EmptyOrderFor(region);
   *order.mutable_transfer_leader()->mutable_peer() = to;
   return order;
 }

@@ -30,6 +30,7 @@ Operator PlanRemoval(const RegionReport& region, const metapb::Peer& peer, Store
 using Order = schedulerpb::RegionHeartbeatResponse;
 
 // These functions create orders for the region's leader.
+Order EmptyOrderFor(const RegionReport& region);
 Order AddPeer(const RegionReport& region, const metapb::Peer& peer);
 Order RemovePeer(const RegionReport& region, const metapb::Peer& peer);
 Order TransferLeader(const RegionReport& region, const metapb::Peer& to);

@@ -1,6 +1,7 @@
 #include "stage3-multiraft/scheduler/scatter_region.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/base/random.h"
 
@@ -13,21 +14,7 @@ std::vector<StoreId> ChooseRandomStores(const RegionReport& region, const StoreT
     if (has_peer || stores.CanTake(store, WeightOf(region))) candidates.push_back(id);
   }
   Random(region.region().id()).Shuffle(candidates);
-
-  std::vector<StoreId> chosen;
-  RegionReport scattered;  // the region with a peer on each chosen store
-  while (!candidates.empty() && scattered.region().peers_size() < region.region().peers_size()) {
-    const auto closeness = [&](StoreId store) {
-      return Closeness(stores.Get(store), scattered, /*except=*/0, stores);
-    };
-    const auto best =
-        std::min_element(candidates.begin(), candidates.end(),
-                         [&](StoreId a, StoreId b) { return closeness(a) < closeness(b); });
-    chosen.push_back(*best);
-    scattered.mutable_region()->add_peers()->set_store_id(chosen.back());
-    candidates.erase(best);
-  }
-  return chosen;
+  return ChooseApart(std::move(candidates), region.region().peers().size(), stores);
 }
 
 std::optional<Operator> MoveTowards(const std::vector<StoreId>& chosen, const RegionReport& region,

@@ -68,6 +68,8 @@ absl::StatusOr<std::optional<Order>> SchedulerCore::OnRegionReport(RegionReport 
     // too many others.
     report.set_requests_per_second(known->requests_per_second());
   }
+  if (!report.has_work() && known != nullptr && known->has_work())
+    *report.mutable_work() = known->work();
   if (known != nullptr) NoteNewLeader(*known, report);
   const bool awaits_next_report = MayLookUseless(report, known, stores_);
   for (const RegionId replaced : regions_.Set(report)) {
@@ -170,8 +172,9 @@ std::optional<Order> SchedulerCore::Begin(const RegionReport& region, Duration n
     const auto unless_banned = [this](const std::optional<Operator>& wish) {
       return wish && stores_.IsBanned(stores_.Get(wish->leader)) ? std::nullopt : wish;
     };
-    if (!plan && options_.merge_policy) {
-      const std::optional<MergeAdvice> advice = options_.merge_policy(*this, region, ids_, now);
+    for (const MergePolicy* policy : {&options_.load_policy, &options_.merge_policy}) {
+      if (plan || !*policy) continue;
+      const std::optional<MergeAdvice> advice = (*policy)(*this, region, ids_, now);
       if (advice && !unless_banned(advice->move)) return advice->order;
       if (advice) plan = advice->move;
     }

@@ -49,6 +49,8 @@ struct SchedulerOptions {
   // If a store loses a leadership without an order, or because it is busy, balancing gives it none
   // for this time. The time doubles if this soon happens again. The graders use no ban.
   Duration leader_ban{0};
+  // This policy sees the reports before the merge policy does. It splits and places busy regions.
+  MergePolicy load_policy = {};
 };
 
 class SchedulerCore {

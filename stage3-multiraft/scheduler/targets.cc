@@ -48,6 +48,21 @@ StoreId BestTarget(const RegionReport& region, StoreId except, const StoreTable&
   return best == targets.end() ? 0 : (*best)->record.id();
 }
 
+std::vector<StoreId> ChooseApart(std::vector<StoreId> candidates, size_t count,
+                                 const StoreTable& stores) {
+  std::vector<StoreId> chosen;
+  RegionReport region;  // It has a peer on each chosen store.
+  while (!candidates.empty() && chosen.size() < count) {
+    const auto best = std::ranges::min_element(candidates, {}, [&](StoreId store) {
+      return Closeness(stores.Get(store), region, /*except=*/0, stores);
+    });
+    chosen.push_back(*best);
+    region.mutable_region()->add_peers()->set_store_id(chosen.back());
+    candidates.erase(best);
+  }
+  return chosen;
+}
+
 StoreId BestFollower(const RegionReport& region, const StoreTable& stores) {
   const auto rank = [&](const StoreInfo& store) {
     return std::tuple(store.health.is_stalled, store.stats.is_busy(),

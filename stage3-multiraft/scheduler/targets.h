@@ -24,6 +24,11 @@ std::vector<const StoreInfo*> FindTargets(const RegionReport& region, const Stor
 // count.
 StoreId BestTarget(const RegionReport& region, StoreId except, const StoreTable& stores);
 
+// Returns up to `count` of the candidates that are far from each other. Of equally distant ones, it
+// takes the earlier one. So the result begins with the first candidate.
+std::vector<StoreId> ChooseApart(std::vector<StoreId> candidates, size_t count,
+                                 const StoreTable& stores);
+
 // Returns the best store to take over the leadership, or 0 if no follower has its data and answers.
 // It prefers one that is not busy, then one that stays, and then the lowest load as a leader.
 StoreId BestFollower(const RegionReport& region, const StoreTable& stores);

@@ -66,6 +66,8 @@ class StoreCare {
   virtual void IngestWith(const Proposer& /*propose*/) {}
   // Returns the number of requests to ingest tables so far.
   virtual uint64_t ingestions() const { return 0; }
+  // Adds the processors and their utilization since the last call. Only the reporter calls this.
+  virtual void MeasureUtilization(schedulerpb::StoreStats&) {}
   // See Extensions::is_suspended.
   virtual bool IsSuspended() const { return false; }
   // Returns whether the store may delete data because of its date.
@@ -130,6 +132,7 @@ class SchedulerCare {
   // Returns more routes for the dashboard. REQUIRES: started.
   virtual std::vector<StatusPage> Pages() { return {}; }
   virtual scheduler::MergePolicy merge_policy() { return {}; }
+  virtual scheduler::MergePolicy load_policy() { return {}; }
   // See Leadership::Environment::check_records.
   virtual absl::Status CheckRecords(scheduler::Leadership&, bool /*for_ids*/) {
     return absl::OkStatus();

@@ -179,6 +179,17 @@ asio::awaitable<absl::Status> RegionChanges::SplitHotRegions(const raftstore::Le
   co_return first_error;
 }
 
+asio::awaitable<void> RegionChanges::DivideWork(raftstore::RegionId region,
+                                                raftstore::RequestSample& requests) {
+  const auto view = store_.views().Find(region);
+  if (view == nullptr) co_return;
+  std::optional<std::string> key = requests.FindSplitKey(view->description, /*rate_max=*/0);
+  if (!key) co_return;
+  Round round;
+  (co_await BeginSplit(kLoadSplitJob, view->description, *std::move(key), "a busy store", round))
+      .IgnoreError();
+}
+
 asio::awaitable<absl::Status> RegionChanges::BeginSplit(const Monitor::Job& job,
                                                         const metapb::Region& region,
                                                         std::string key, std::string reason,

@@ -59,6 +59,8 @@ class RegionChanges {
   asio::awaitable<absl::Status> SplitHotRegions(const raftstore::LedRegions& regions,
                                                 raftstore::RequestSample& requests,
                                                 uint64_t rate_max);
+  // Splits a region at a key that divides its work, if there is one. The monitor gets all errors.
+  asio::awaitable<void> DivideWork(raftstore::RegionId region, raftstore::RequestSample& requests);
 
   using Command = asio::awaitable<absl::StatusOr<raft_cmdpb::AdminRequest>>;
   // Returns the command that splits the region at `key`, or in the middle if `key` is empty.

@@ -260,6 +260,10 @@ void RegionServer::StartReporter(const Metrics& metrics, Monitor& monitor) {
   record.set_format_level_max(care().format_level_max());
   reporting_ = MakeThreadExecutor({.threads = 1, .name = "reporter"});
   observed_->watched_reporter = care().Watch("reporter", *reporting_);
+  std::function<asio::awaitable<void>(raftstore::RegionId)> divide_work;
+  if (config_.cluster.region_requests > 0) {
+    divide_work = [this](auto region) { return changes_->DivideWork(region, observed_->requests); };
+  }
   reporter_ = std::make_unique<raftstore::Reporter>(
       raftstore::Reporter::Parts{.store = store(),
                                  .kv = engines().kv,
@@ -277,6 +281,7 @@ void RegionServer::StartReporter(const Metrics& metrics, Monitor& monitor) {
                                        stats.set_region_bytes(config_.cluster.region_bytes);
                                        stats.set_region_requests(config_.cluster.region_requests);
                                        stats.set_ingestions(care().ingestions());
+                                       care().MeasureUtilization(stats);
                                        return stats;
                                      },
                                  .learn =
@@ -284,7 +289,8 @@ void RegionServer::StartReporter(const Metrics& metrics, Monitor& monitor) {
                                        transport().SetAddress(other.id(), other.address());
                                      },
                                  .is_busy = [this] { return care().IsBusy(); },
-                                 .monitor = &monitor});
+                                 .monitor = &monitor,
+                                 .divide_work = std::move(divide_work)});
 }
 
 void RegionServer::DoUpkeep(Executor& upkeep, Monitor& monitor) {

@@ -9,9 +9,9 @@
 
 namespace tinykv {
 
-// Returns a Storage that forwards to `storage`, and notes the first key of some successful requests
-// in `sample`. Both must outlive the result. All other requests cost nothing extra. `rule` turns
-// the keys into split keys first, so that all versions of a hot key count as one key.
+// Returns a Storage that forwards to `storage`, and notes the keys and the cost of some successful
+// requests in `sample`. Both must outlive the result. All other requests cost nothing extra. `rule`
+// turns the keys into split keys first, so that all versions of a hot key count as one key.
 std::unique_ptr<Storage> WithSample(Storage& storage, raftstore::RequestSample& sample,
                                     SplitKeyRule rule = AnySplitKey);
 

@@ -45,6 +45,7 @@ class Crowd {
 
   void Play() {
     Prepare();
+    if (load_.grows) return Grow();
     SetSituation("without overload");
     SetClients(kUsualClients);
     const double usual = Measure(seconds(3), seconds(5));
@@ -258,6 +259,27 @@ class Crowd {
       return RunCtl(cluster_, Concat("store offline ", status.stores.front().store_id));
     });
     ExpectProgress(least / 2);
+  }
+
+  // Three stores are added to three fully used ones.
+  void Grow() {
+    constexpr uint64_t kClients = 300;
+    SetClients(kClients);
+    const double before = Measure(seconds(25), seconds(10));
+    SetSituation("after three stores were added");
+    for (int i = 0; i < 3; ++i) {
+      Host& added = cluster_.AddStore();
+      Thread::Await([&] { return added.starts() > 0; });
+      added.process().step_time = load_.step_time;
+    }
+    SetClients(2 * kClients);
+    ExpectProgress(before / 2);
+    Expect(Measure(seconds(25), seconds(10)), 1.5 * before);
+    Insist(cluster_, "come to rest under load", [this] { return CheckRest(cluster_); });
+    if (load_.loses_store) LoseStore(before / 2);
+    SetClients(0);
+    Thread::Await([this] { return running_ == 0; });
+    CheckCounters();
   }
 
   void CheckCounters() {

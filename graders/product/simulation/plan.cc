@@ -107,6 +107,7 @@ Plan Plan::Draw(uint64_t seed) {
       // The encoding of keys has groups of 8 bytes.
       .shared_keys = grading::DrawKeys(random, random.Between(12, 30), {.high = 300, .usual = 10}),
       .hot_keys = grading::Draw(random, {.low = 2, .high = 12, .usual = 6}),
+      .seems_busy = seed % 3 == 2,
       .aims_faults = !random.OneIn(4),
       .region_bytes = OneOf(random, {128, 256, 512}) * kKibibyte,
       .memtable_bytes = OneOf(random, {64, 128, 256}) * kKibibyte,
@@ -201,6 +202,16 @@ Plan Plan::DrawWithOverload(uint64_t seed) {
           .scheduler_flags = {reserve, "--scheduler.merge-region-bytes=0"}};
 }
 
+Plan Plan::DrawWithGrowth(uint64_t seed) {
+  Plan plan = DrawWithOverload(seed);
+  plan.overload->work = Overload::Work::kSmall;
+  plan.overload->connections = 4;
+  plan.overload->step_time *= 2;
+  plan.overload->grows = true;
+  std::erase(plan.store_flags, "--cluster.region-requests=0");
+  return plan;
+}
+
 const char* NameOf(Overload::Work work) {
   constexpr std::array<const char*, Overload::kWorks> kNames = {"small transactions",
                                                                 "large transactions",
@@ -224,6 +235,7 @@ std::string TextOf(const Plan& plan) {
   std::string features;
   for (const Feature feature : plan.features) features += Concat(", ", NameOf(feature));
   if (plan.has_only_tikv_clients) features += ", only TiKV's clients on the shared keys";
+  if (plan.seems_busy) features += ", stores that seem busy";
   if (plan.aims_faults) features += ", aimed faults";
   for (const LastingFault fault : plan.lasting_faults)
     features += Concat("; lasting: ", NameOf(fault));

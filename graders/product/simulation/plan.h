@@ -39,6 +39,7 @@ struct Overload {
   uint64_t connections = 1;  // The clients share this many databases.
   Duration step_time = {};   // see Process
   bool loses_store = false;  // Otherwise, regions move during the overload.
+  bool grows = false;        // The cluster gets more stores instead, and the clients stay.
 };
 
 const char* NameOf(Overload::Work work);
@@ -54,6 +55,7 @@ struct Plan {
   static Plan Draw(uint64_t seed);
   static Plan DrawWithMistakes(uint64_t seed);
   static Plan DrawWithOverload(uint64_t seed);
+  static Plan DrawWithGrowth(uint64_t seed);
   // Returns a plan that consists of one episode with this fault.
   static Plan DrawWithOnly(LastingFault fault, uint64_t seed);
 
@@ -80,6 +82,7 @@ struct Plan {
   // These are the ends of the shared keys. Most transactions use one of the first `hot_keys`.
   std::vector<std::string> shared_keys = {};
   uint64_t hot_keys = 0;
+  bool seems_busy = false;   // The scheduler then splits and moves regions because of their load.
   bool aims_faults = false;  // Faults also follow right after messages and events.
 
   // The flags have these settings, and all that the goals do not need to know.

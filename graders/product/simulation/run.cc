@@ -70,6 +70,7 @@ class Run {
  private:
   void WorkUnderFaults() {
     const Duration end = cluster_.Now() + plan_.busy_time;
+    if (plan_.seems_busy) Process::seem_busy_until = end;
     Faults& faults = faults_.emplace(cluster_, end);
     shifts_.emplace_back(cluster_, faults, "a/");
     if (plan_.Has(Feature::kChangeStream)) mirror_.emplace(cluster_, faults);

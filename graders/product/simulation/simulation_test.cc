@@ -145,7 +145,7 @@ class Child {
             ? Concat(kFaultsVariable, "='", NameOf(plan_.lasting_faults.front()), "' ")
             : "";
     const char* suite = plan_.mistakes.empty() ? "Simulation" : "Mistakes";
-    if (plan_.overload) suite = "Overload";
+    if (plan_.overload) suite = plan_.overload->grows ? "Growth" : "Overload";
     return Concat("seed ", plan_.seed, ": ", outcome_->finding.data(),
                   "\nTo repeat it with the whole log: ", fault, "TINYKV_FIRST_SEED=", plan_.seed,
                   " TINYKV_TEST_SEEDS=", plan_.seed, " simulation_test --gtest_filter='", suite,
@@ -250,6 +250,8 @@ TEST(Mistakes, AmongFaultsTheyLoseOnlyWhatARecoveryLists) {
 TEST(Overload, SlowsClientsDownButDoesNotStopTheCluster) {
   RunSeeds(Plan::DrawWithOverload, Overload::kWorks);
 }
+
+TEST(Growth, MoreStoresCommitMoreAndComeToRest) { RunSeeds(Plan::DrawWithGrowth, 2); }
 
 }  // namespace
 

@@ -170,10 +170,7 @@ class MergePlanner {
   // Each order has new ids. Only one can freeze the left region, because this changes its epoch.
   std::optional<scheduler::Order> OrderMerge(const RegionReport& left, const RegionReport& right,
                                              scheduler::IdRange& ids) {
-    scheduler::Order order;
-    order.set_region_id(left.region().id());
-    *order.mutable_region_epoch() = left.region().region_epoch();
-    *order.mutable_target_peer() = left.leader();
+    scheduler::Order order = scheduler::EmptyOrderFor(left);
     *order.mutable_merge() = PlanMerge(left.region(), right.region());
     metapb::Region& merged = *order.mutable_merge()->mutable_merged();
     merged.set_id(ids.Take().value_or(0));

@@ -69,7 +69,11 @@ class Process {
     if (Thread::Current()->AddSteps(steps)) Thread::Sleep(busy_until_ - clock_.Now());
   }
   // Keeps the processor busy, but lets the caller go on.
-  void AddWork(int steps) { busy_until_ = std::max(busy_until_, clock_.Now()) + steps * step_time; }
+  void AddWork(int steps) {
+    busy_until_ = std::max(busy_until_, clock_.Now()) + steps * step_time;
+    processor_time_ += steps * step_time;
+  }
+  Duration processor_time() const { return processor_time_; }
 
   // Does what SIGTERM does.
   void SendStopSignal() {
@@ -100,6 +104,8 @@ class Process {
   // Locking a mutex is one step of the processor, and a callback of gRPC is several. If this time
   // is zero, the process has any number of infinitely fast processors.
   Duration step_time = {};
+  // Until this time, all processes measure that their processor is fully used, but are not slower.
+  static inline Duration seem_busy_until = {};
 
  private:
   class OwnClock final : public Clock {
@@ -121,6 +127,7 @@ class Process {
   const Parts parts_;
   OwnClock clock_{parts_};
   Duration busy_until_ = {};
+  Duration processor_time_ = {};
   bool has_stop_signal_ = false;
   bool has_ended_ = false;
   const std::unique_ptr<Executor> grpc_threads_;

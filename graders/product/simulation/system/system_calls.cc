@@ -47,6 +47,12 @@ DescriptorUse ReadDescriptorUse() {
   return {.used = Process::Current().lacks_descriptors ? kLimit : 0, .limit = kLimit};
 }
 
+load::ProcessUsage load::ReadProcessUsage() {
+  Process& process = Process::Current();
+  const Duration seeming = std::min(process.clock().Now(), Process::seem_busy_until);
+  return {.processor_time = process.processor_time() + seeming, .processors = 1};
+}
+
 bool WaitForStopSignal(Duration timeout) {
   const Process& process = Process::Current();
   if (!process.has_stop_signal()) Thread::Wait(&process, timeout);
@@ -58,7 +64,6 @@ void PrepareProcess() {}
 void PrintLine(const std::string& /*text*/) {}
 void PrintErrorLine(const std::string& text) { log::Warning("ends", {{"reason", text}}); }
 void FlushOutput() {}
-load::ProcessUsage load::ReadProcessUsage() { return {}; }
 void ConnectionWatch::Start() {}
 absl::Status StatusServer::Start(const std::string& /*listen*/) { return absl::OkStatus(); }
 void StatusServer::SetReady(bool is_ready) { Process::Current().is_ready = is_ready; }

@@ -1,0 +1,302 @@
+#include "stage3-multiraft/product/placement/load_policy.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <set>
+
+#include "common/base/random.h"
+#include "common/base/strings.h"
+#include "stage3-multiraft/product/placement/store_groups.h"
+#include "stage3-multiraft/scheduler/scheduler_test_util.h"
+
+namespace tinykv::placement {
+namespace {
+
+using scheduler::RegionId;
+using scheduler::RegionReport;
+
+// LoadedCluster is a model of stores whose clients send as much as the busiest store can serve.
+// A new replica takes a second, and the stores' figures are late and vary by up to 15 %.
+class LoadedCluster {
+ public:
+  // The numbers are parts of the whole work.
+  struct Demand {
+    double reads = 0;
+    double writes = 0;
+    bool is_divisible = true;
+  };
+
+  explicit LoadedCluster(uint64_t seed) : random_(seed) {
+    ids_.Extend(1'000'000'000);
+    ReplaceScheduler();
+  }
+
+  void ReplaceScheduler() {
+    core_.emplace(scheduler::SchedulerOptions{.load_policy = MakeLoadPolicy()}, ids_);
+    for (const auto& [id, store] : stores_) core_->SetStore(store.record, Now());
+  }
+  void AddStores(int count, const std::string& location = "", uint32_t milliprocessors = 1000) {
+    for (int i = 0; i < count; ++i) {
+      const StoreId id = stores_.size() + 1;
+      stores_[id] = {scheduler::RecordOf(id, location), milliprocessors};
+      core_->SetStore(stores_[id].record, Now());
+    }
+  }
+  void AddRegion(const Stores& stores, Demand demand) {
+    const uint64_t start = regions_.size() << 20;
+    Region& region = regions_[++last_id_];
+    region = {scheduler::ReportOf({.id = last_id_, .stores = stores}), demand};
+    SetRange(region, start, start + (1 << 20));
+  }
+
+  // Returns the number of orders.
+  int Run(int seconds) {
+    orders_ = 0;
+    for (const int end = second_ + seconds; second_ < end; ++second_) {
+      rate_ += (std::min(rate_max, kWorkOfProcessor / Peak()) - rate_) / 5;
+      ReportStores();
+      for (auto& [id, region] : regions_) {
+        const int interval = region.demand.reads + region.demand.writes > 0 ? 2 : 10;
+        if ((second_ + id) % interval == 0 || !region.report.pending_peers().empty())
+          Report(region);
+      }
+    }
+    return orders_;
+  }
+
+  // Returns the part of the work that the busiest processor does.
+  double Peak() const {
+    double peak = 1e-9;
+    for (const auto& [id, load] : Loads()) peak = std::max(peak, load);
+    return peak;
+  }
+  // Returns the different sets of stores that have busy regions.
+  std::set<Stores> SetsOfStores() const {
+    std::set<Stores> sets;
+    for (const auto& [id, region] : regions_) {
+      Stores stores;
+      for (const auto& peer : region.report.region().peers()) stores.push_back(peer.store_id());
+      std::ranges::sort(stores);
+      if (region.demand.reads + region.demand.writes > 0) sets.insert(stores);
+    }
+    return sets;
+  }
+  const scheduler::SchedulerCore& core() const { return *core_; }
+  size_t regions() const { return regions_.size(); }
+
+  static constexpr double kWorkOfProcessor = 1e6;
+  double rate_max = 1e12;  // The clients send at most this much work per second.
+
+ private:
+  struct Store {
+    metapb::Store record;
+    uint32_t milliprocessors = 0;  // An old store reports 0.
+  };
+  struct Region {
+    RegionReport report;
+    Demand demand;
+    uint64_t start = 0;
+    uint64_t end = 0;
+    int led_since = 0;
+  };
+
+  Duration Now() const { return std::chrono::seconds(second_); }
+
+  static void SetRange(Region& region, uint64_t start, uint64_t end) {
+    constexpr uint64_t kLeadingOne = 1'000'000'000'000;
+    region.start = start;
+    region.end = end;
+    region.report.mutable_region()->set_start_key(Concat(kLeadingOne + start));
+    region.report.mutable_region()->set_end_key(Concat(kLeadingOne + end));
+  }
+
+  std::map<StoreId, double> Loads() const {
+    std::map<StoreId, double> loads;
+    for (const auto& [id, region] : regions_) {
+      if (region.demand.reads + region.demand.writes == 0) continue;
+      loads[region.report.leader().store_id()] += region.demand.reads;
+      for (const auto& peer : region.report.region().peers())
+        loads[peer.store_id()] += region.demand.writes;
+    }
+    for (auto& [id, load] : loads) load /= std::max(stores_.at(id).milliprocessors, 1000U) / 1000.0;
+    return loads;
+  }
+
+  void ReportStores() {
+    std::map<StoreId, double> loads = Loads();
+    for (const auto& [id, store] : stores_) {
+      if (second_ % 10 != 0 && core_->stores().Get(id).stats.store_id() != 0) continue;
+      schedulerpb::StoreStats stats = scheduler::StatsOf(id, scheduler::kMiB << 20);
+      stats.set_region_count(3 * regions_.size() / stores_.size());
+      stats.set_milliprocessors(store.milliprocessors);
+      stats.set_utilization(static_cast<float>(rate_ * loads[id] / kWorkOfProcessor));
+      ASSERT_TRUE(core_->OnStoreReport(stats, Now()).ok());
+    }
+  }
+
+  void Report(Region& region) {
+    RegionReport& report = region.report;
+    report.clear_pending_peers();
+    do {
+      report.clear_work();
+      if (second_ >= region.led_since + 10) {
+        const double rate = rate_ * static_cast<double>(random_.Between(85, 115)) / 100;
+        report.mutable_work()->set_reads(std::llround(rate * region.demand.reads));
+        report.mutable_work()->set_writes(std::llround(rate * region.demand.writes));
+        report.mutable_work()->set_is_divisible(region.demand.is_divisible);
+      }
+    } while (Execute(core_->OnRegionReport(report, Now()).value(), region));
+  }
+
+  bool Execute(const std::optional<scheduler::Order>& order, Region& region) {
+    if (!order) return false;
+    ++orders_;
+    metapb::Region& range = *region.report.mutable_region();
+    metapb::RegionEpoch& epoch = *range.mutable_region_epoch();
+    if (order->divide_work()) {
+      epoch.set_version(epoch.version() + 1);
+      region.demand.reads /= 2;
+      region.demand.writes /= 2;
+      Region& right = regions_[++last_id_] = region;
+      right.report.mutable_region()->set_id(last_id_);
+      SetRange(right, (region.start + region.end) / 2, region.end);
+      SetRange(region, region.start, right.start);
+      Report(right);
+    } else if (order->has_transfer_leader()) {
+      *region.report.mutable_leader() = order->transfer_leader().peer();
+      region.report.set_term(region.report.term() + 1);
+      region.led_since = second_;
+    } else {
+      const metapb::Peer& peer = order->change_peer().peer();
+      epoch.set_conf_ver(epoch.conf_ver() + 1);
+      auto& peers = *range.mutable_peers();
+      const auto found = std::ranges::find(peers, peer.id(), &metapb::Peer::id);
+      if (found != peers.end()) peers.erase(found);
+      if (order->change_peer().change_type() == eraftpb::AddNode)
+        *range.add_peers() = *region.report.add_pending_peers() = peer;
+    }
+    return true;
+  }
+
+  Random random_;
+  int second_ = 0;
+  double rate_ = 0;
+  int orders_ = 0;
+  RegionId last_id_ = 0;
+  std::map<StoreId, Store> stores_;
+  std::map<RegionId, Region> regions_;
+  scheduler::IdRange ids_{scheduler::IdRange::kFirst};
+  std::optional<scheduler::SchedulerCore> core_;
+};
+
+class LoadPolicyTest : public testing::TestWithParam<uint64_t> {
+ protected:
+  // Three stores do all writes, so the whole work is 1.
+  static constexpr LoadedCluster::Demand kUpdates = {.reads = 0.4, .writes = 0.2};
+
+  LoadedCluster cluster_{GetParam()};
+};
+
+TEST_P(LoadPolicyTest, UsesNewStoresInGroupsAndComesToRest) {
+  cluster_.AddStores(3);
+  cluster_.AddRegion({1, 2, 3}, kUpdates);
+  for (int idle = 0; idle < 300; ++idle) cluster_.AddRegion({1, 2, 3}, {});
+  for (size_t stores = 3; stores <= 12; stores += 3) {
+    cluster_.Run(120);
+    EXPECT_LT(cluster_.Peak() * stores, 1.2) << stores;
+    EXPECT_EQ(cluster_.SetsOfStores().size(), stores / 3);
+    if (stores < 12) cluster_.AddStores(3);
+  }
+  EXPECT_LT(cluster_.regions(), 400u);
+  cluster_.Run(300);
+  EXPECT_EQ(cluster_.Run(3600), 0);
+  const std::set<Stores> groups = cluster_.SetsOfStores();
+  cluster_.ReplaceScheduler();
+  cluster_.Run(300);
+  EXPECT_EQ(cluster_.SetsOfStores(), groups);
+}
+
+TEST_P(LoadPolicyTest, UsesAnyNumberOfStores) {
+  cluster_.AddStores(3);
+  cluster_.AddRegion({1, 2, 3}, GetParam() % 2 == 0 ? kUpdates : LoadedCluster::Demand{.reads = 1});
+  for (int stores = 4; stores <= 8; ++stores) {
+    cluster_.AddStores(1);
+    cluster_.Run(600);
+    EXPECT_LT(cluster_.Peak() * stores, 1.3) << stores;
+  }
+  EXPECT_EQ(cluster_.Run(3600), 0);
+}
+
+TEST_P(LoadPolicyTest, GivesMoreWorkToStoresWithMoreProcessors) {
+  cluster_.AddStores(2);
+  cluster_.AddStores(1, "", /*milliprocessors=*/4000);
+  cluster_.AddRegion({1, 2, 3}, {.reads = 1});
+  cluster_.Run(300);
+  EXPECT_LT(cluster_.Peak() * 6, 1.25);
+}
+
+TEST_P(LoadPolicyTest, GroupsScatteredRegionsAndKeepsZonesApart) {
+  for (const char* zone : {"a", "b", "c"}) cluster_.AddStores(3, zone);
+  for (StoreId i = 0; i < 27; ++i) {
+    Stores stores = {1 + i % 3, 4 + i / 3 % 3, 7 + i / 9};
+    std::swap(stores[0], stores[(i + i / 3 + i / 9) % 3]);
+    cluster_.AddRegion(stores, {.reads = kUpdates.reads / 27, .writes = kUpdates.writes / 27});
+  }
+  for (int second = 0; second < 300; ++second) {
+    cluster_.Run(1);
+    for (const Stores& stores : cluster_.SetsOfStores()) {
+      if (stores.size() == 3) {
+        ASSERT_EQ(ClosenessOf(stores, cluster_.core().stores()), 0u);
+      }
+    }
+  }
+  EXPECT_EQ(cluster_.SetsOfStores().size(), 3u);
+  EXPECT_LT(cluster_.Peak() * 9, 1.2);
+}
+
+TEST_P(LoadPolicyTest, DoesNothingThatCannotRelieveTheBusiestStore) {
+  cluster_.AddStores(6);
+  cluster_.AddRegion({1, 2, 3}, {.reads = 0.6, .is_divisible = false});
+  cluster_.AddRegion({4, 5, 6}, {.reads = 0.4});
+  EXPECT_EQ(cluster_.Run(600), 0);
+}
+
+TEST_P(LoadPolicyTest, SplitsNothingOnAStoreWithCapacityToSpare) {
+  cluster_.AddStores(6);
+  cluster_.AddRegion({1, 2, 3}, kUpdates);
+  cluster_.rate_max = 0.3 * LoadedCluster::kWorkOfProcessor;
+  EXPECT_EQ(cluster_.Run(600), 0);
+}
+
+TEST_P(LoadPolicyTest, WaitsForTheEndOfAnUpgrade) {
+  cluster_.AddStores(2);
+  cluster_.AddStores(1, "", /*milliprocessors=*/0);
+  cluster_.AddRegion({1, 2, 3}, {.reads = 1});
+  EXPECT_EQ(cluster_.Run(600), 0);
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, LoadPolicyTest, testing::Range<uint64_t>(1, 5));
+
+// Ten stores are new, and a table of 2,000 regions gets all requests. It is on ten other stores.
+TEST(LargeCluster, SettlesWith100StoresAnd100000Regions) {
+  LoadedCluster cluster(/*seed=*/1);
+  cluster.AddStores(100);
+  for (StoreId i = 0; i < 100'000; ++i) {
+    const bool is_busy = i < 1000;
+    const StoreId stores = is_busy ? 10 : 90;
+    cluster.AddRegion({1 + i % stores, 1 + (i + 1) % stores, 1 + (i + 2 + i / 90 % 7) % stores},
+                      {.reads = is_busy ? 0.0004 : 0, .writes = is_busy ? 0.0002 : 0});
+  }
+  int minutes = 1;
+  for (; cluster.Run(60) > 0 && minutes < 60; ++minutes)
+    std::cerr << minutes << " " << cluster.Peak() * 100 << " " << cluster.SetsOfStores().size()
+              << " " << cluster.regions() << "\n";
+  EXPECT_LT(minutes, 60);
+  EXPECT_LT(cluster.Peak() * 100, 1.3);
+}
+
+}  // namespace
+}  // namespace tinykv::placement

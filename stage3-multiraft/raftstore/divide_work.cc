@@ -1,0 +1,88 @@
+#include "stage3-multiraft/raftstore/divide_work.h"
+
+#include <algorithm>
+#include <limits>
+#include <string_view>
+#include <utility>
+
+namespace tinykv::raftstore {
+namespace {
+
+constexpr double kBusierPartMax = 0.75;
+// After the split, each side does this multiple of the work of a write that crosses the key.
+constexpr double kCostOfCrossing = 1.5;
+// To avoid that 1 % of the work crosses the key, one side may get this many percent more.
+constexpr double kDislikeOfCrossing = 10;
+
+// WorkByKey returns the work of all reads or all writes whose first or last key is below a key.
+class WorkByKey {
+ public:
+  WorkByKey(const WeightedRequests& requests, bool of_writes, std::string SampledRequest::*key) {
+    for (const WeightedRequest& one : requests) {
+      if (one.request->is_write == of_writes) sums_.emplace_back(one.request->*key, one.work());
+    }
+    std::sort(sums_.begin(), sums_.end());
+    for (auto& entry : sums_) entry.second = all_ += entry.second;
+  }
+
+  double Below(std::string_view key) const {
+    const auto end = std::lower_bound(sums_.begin(), sums_.end(), std::pair(key, 0.0));
+    return end == sums_.begin() ? 0 : std::prev(end)->second;
+  }
+  double all() const { return all_; }
+
+ private:
+  std::vector<std::pair<std::string_view, double>> sums_;
+  double all_ = 0;
+};
+
+// Division rates the keys for the requests of one period. A read that crosses a key is cheap, so
+// it counts where it begins.
+class Division {
+ public:
+  explicit Division(const WeightedRequests& requests)
+      : reads_(requests, /*of_writes=*/false, &SampledRequest::first_key),
+        begun_(requests, /*of_writes=*/true, &SampledRequest::first_key),
+        ended_(requests, /*of_writes=*/true, &SampledRequest::last_key) {}
+
+  // Returns a lower number for a better key, and infinity for a useless one.
+  double Rate(std::string_view key) const {
+    const double all = reads_.all() + begun_.all();
+    const double left = (reads_.Below(key) + ended_.Below(key)) / all;
+    const double crossing = begun_.Below(key) / all - ended_.Below(key) / all;
+    const double busier = std::max(left, 1 - left - crossing) + kCostOfCrossing * crossing;
+    if (busier > kBusierPartMax) return std::numeric_limits<double>::infinity();
+    return busier + kDislikeOfCrossing * crossing;
+  }
+
+ private:
+  const WorkByKey reads_;
+  const WorkByKey begun_;
+  const WorkByKey ended_;
+};
+
+}  // namespace
+
+std::optional<std::string> DivideWork(const WeightedRequests& earlier,
+                                      const WeightedRequests& later) {
+  // Keys that change together begin where a write begins. A read may begin between them, even if
+  // no write of the sample shows this.
+  constexpr double kDislikeOfReads = 0.1;
+  constexpr size_t kSampleMin = 8;
+  if (std::min(earlier.size(), later.size()) < kSampleMin) return std::nullopt;
+  const Division first(earlier);
+  const Division second(later);
+  std::optional<std::string> best;
+  double best_rating = std::numeric_limits<double>::infinity();
+  for (const WeightedRequest& one : later) {
+    const std::string& key = one.request->first_key;
+    double rating = second.Rate(key) + (one.request->is_write ? 0 : kDislikeOfReads);
+    if (rating < best_rating) rating += first.Rate(key);
+    if (rating >= best_rating) continue;
+    best = key;
+    best_rating = rating;
+  }
+  return best;
+}
+
+}  // namespace tinykv::raftstore
