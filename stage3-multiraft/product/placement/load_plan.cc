@@ -47,17 +47,22 @@ class Layout {
   const std::vector<BusyRegion>& regions() const { return regions_; }
   double peak() const { return stores_.at(ByLoad().back()).load(); }
 
-  // Returns the work above which each strained store should split a region.
-  std::map<StoreId, double> SplitLimits() const {
+  double mean() const {
     Store all;
     for (const auto& [id, store] : stores_) {
       all.work += store.work;
       all.processors += store.processors;
     }
+    return all.load();
+  }
+
+  // Returns the work above which each strained store should split a region.
+  std::map<StoreId, double> SplitLimits() const {
+    const double mean_load = mean();
     std::map<StoreId, double> limits;
     for (const auto& [id, store] : stores_) {
-      if (UtilizationOf(id) < kStrain || store.load() <= all.load()) continue;
-      limits[id] = std::max(kPartOfMeanMax * all.load() * store.processors,
+      if (UtilizationOf(id) < kStrain || store.load() <= mean_load) continue;
+      limits[id] = std::max(kPartOfMeanMax * mean_load * store.processors,
                             kPartOfCapacityMax * store.work / UtilizationOf(id));
     }
     return limits;
@@ -80,9 +85,12 @@ class Layout {
     return moved > 0;
   }
 
-  void Relieve() {
-    for (int step = 0; step < kStepsMax && RelieveOnce(); ++step) {
+  // Returns whether it has stopped although the busiest store could get much more relief.
+  bool Relieve() {
+    for (int step = 0; step < kStepsMax; ++step) {
+      if (!RelieveOnce()) return false;
     }
+    return (1 - 2 * kGainMin) * peak() > mean();
   }
 
  private:
@@ -230,7 +238,8 @@ std::map<scheduler::RegionId, Stores> MovesTo(const Layout& layout, const LoadSc
 LoadPlan PlanLoad(const LoadScene& scene, bool may_split) {
   const Layout present(scene, scene.regions);
   Layout moved = present;
-  moved.Relieve();
+  const bool is_partial = moved.Relieve();
+  if (is_partial) return {.moves = MovesTo(moved, scene), .is_partial = true};
   if (may_split) {
     std::map<StoreId, double> limits = present.SplitLimits();
     std::vector<BusyRegion> parts = AfterSplits(scene.regions, limits);

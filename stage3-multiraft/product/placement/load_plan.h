@@ -33,6 +33,7 @@ struct LoadPlan {
   // These stores should split the regions that they lead, until none has more work than this.
   std::map<StoreId, double> split_above = {};
   std::map<scheduler::RegionId, Stores> moves = {};  // The first store should lead.
+  bool is_partial = false;  // The number of moves is limited, and more are needed.
 };
 
 // Returns an empty plan if nothing would lower the highest load by a tenth, and no region of a

@@ -186,8 +186,8 @@ class LoadPlanner {
 
   // Ends a round.
   void Pause() {
-    plan_ = {};
-    const bool follows_closely = now_ - next_round_ < minutes(1) + pause_;
+    const bool was_partial = std::exchange(plan_, {}).is_partial;
+    const bool follows_closely = !was_partial && now_ - next_round_ < minutes(1) + pause_;
     pause_ = follows_closely ? std::clamp(2 * pause_, kMeasureTime, kRoundPauseMax) : kMeasureTime;
     measured_at_ = now_ + kMeasureTime;
     next_round_ = now_ + pause_;

@@ -4,11 +4,13 @@
 
 #include <algorithm>
 #include <cmath>
+#include <iostream>
 #include <map>
 #include <set>
 
 #include "common/base/random.h"
 #include "common/base/strings.h"
+#include "graders/cluster/test_seeds.h"
 #include "stage3-multiraft/product/placement/store_groups.h"
 #include "stage3-multiraft/scheduler/scheduler_test_util.h"
 
@@ -280,22 +282,30 @@ TEST_P(LoadPolicyTest, WaitsForTheEndOfAnUpgrade) {
 
 INSTANTIATE_TEST_SUITE_P(Seeds, LoadPolicyTest, testing::Range<uint64_t>(1, 5));
 
-// Ten stores are new, and a table of 2,000 regions gets all requests. It is on ten other stores.
-TEST(LargeCluster, SettlesWith100StoresAnd100000Regions) {
+// Ten stores are new, and a table of 1,000 regions on ten others gets all requests. The nightly run
+// has ten times as many regions.
+TEST(LargeCluster, Settles) {
+  const uint64_t regions = grading::TestSeeds(1) > 1 ? 100'000 : 10'000;
   LoadedCluster cluster(/*seed=*/1);
   cluster.AddStores(100);
-  for (StoreId i = 0; i < 100'000; ++i) {
+  for (StoreId i = 0; i < regions; ++i) {
     const bool is_busy = i < 1000;
     const StoreId stores = is_busy ? 10 : 90;
     cluster.AddRegion({1 + i % stores, 1 + (i + 1) % stores, 1 + (i + 2 + i / 90 % 7) % stores},
                       {.reads = is_busy ? 0.0004 : 0, .writes = is_busy ? 0.0002 : 0});
   }
-  int minutes = 1;
-  for (; cluster.Run(60) > 0 && minutes < 60; ++minutes)
-    std::cerr << minutes << " " << cluster.Peak() * 100 << " " << cluster.SetsOfStores().size()
-              << " " << cluster.regions() << "\n";
-  EXPECT_LT(minutes, 60);
+  int minutes = 0;
+  int orders = 0;
+  // The longest pause between two rounds is three minutes.
+  for (int quiet = 0; quiet < 4 && minutes < 90; ++minutes) {
+    const int more = cluster.Run(60);
+    quiet = more == 0 ? quiet + 1 : 0;
+    orders += more;
+  }
+  std::cout << orders << " orders in " << minutes << " minutes, peak " << cluster.Peak() << '\n';
+  EXPECT_LT(minutes, 90);
   EXPECT_LT(cluster.Peak() * 100, 1.3);
+  EXPECT_EQ(cluster.regions(), regions);
 }
 
 }  // namespace
