@@ -175,7 +175,8 @@ jobs:
           export TINYKV_FIRST_SEED=$((GITHUB_RUN_NUMBER * 1000 + 1)) TINYKV_TEST_SEEDS=$((GITHUB_RUN_NUMBER * 1000 + 1000))
           build/release/bin/product_regions_test
           TINYKV_TEST_SEEDS=$((TINYKV_FIRST_SEED + 199)) build/release/bin/simulation_test --gtest_filter='Mistakes.*'
-          TINYKV_TEST_SEEDS=$((TINYKV_FIRST_SEED + 27)) build/release/bin/simulation_test --gtest_filter='Overload.*'
+          TINYKV_TEST_SEEDS=$((TINYKV_FIRST_SEED + 27)) build/release/bin/simulation_test --gtest_filter='Overload.*:Growth.*'
+          build/release/bin/stage3_care_test --gtest_filter='LargeCluster.*'
 
   manual:
     name: manual (${{ matrix.scenarios }}) on Debian ${{ matrix.debian }}

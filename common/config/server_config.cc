@@ -130,8 +130,8 @@ void AddClusterKeys(Config& config, ServerConfig::Cluster* cluster) {
   config.AddSize("cluster.region_bytes", &cluster->region_bytes, {64 * kKiB, kGiB << 10},
                  "Split regions that are larger than this; only from stage 3 on");
   config.AddCount("cluster.region_requests", &cluster->region_requests, {0, 1'000'000'000},
-                  "Split regions that get more requests per second; 0 for no limit; only from "
-                  "stage 3 on");
+                  "Split regions that get more requests per second; 0 for no splits by load; only "
+                  "from stage 3 on");
   config.Add("cluster.scheduler", &cluster->scheduler,
              "Where the scheduler is: HOST:PORT, or several with commas; only from stage 3 on",
              CheckAddresses);

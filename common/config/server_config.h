@@ -89,7 +89,7 @@ struct ServerConfig {
     bool allow_anonymous_stores = false;
     std::string restore;  // the folder of a backup
     uint64_t region_bytes = 96 << 20;
-    uint64_t region_requests = 10'000;  // per second; 0 for no limit
+    uint64_t region_requests = 100'000;  // per second; 0 for no splits by load
     // The addresses of the scheduler's members, separated by commas. The scheduler gives the store
     // its id and the addresses of the other stores. Only stores of stage 3 use it and the next two.
     std::string scheduler;

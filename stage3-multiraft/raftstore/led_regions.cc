@@ -87,6 +87,8 @@ std::optional<LedRegions::Due> LedRegions::TakeDue(const RegionViews& views, Dur
     led.due = now + kInterval - Duration(lead);
     queue_.emplace(led.due, id);
     if (!led.since) led.since = now;
+    if (now >= led.size_expiry) led.report.clear_approximate_size();
+    if (led.report.approximate_size() == 0) led.size_expiry = now + kInterval;
     return Due{.report = led.report, .led_since = *led.since};
   }
   return std::nullopt;
@@ -99,12 +101,13 @@ std::optional<metapb::Region> LedRegions::After(RegionId region) const {
   return next->second.report.region();
 }
 
-void LedRegions::ReportBy(RegionId region, Duration due) {
+void LedRegions::ReportBy(RegionId region, Duration due, uint64_t bytes) {
   MutexLock lock(mutex_);
   const auto found = regions_.find(region);
   if (found == regions_.end() || found->second.due <= due) return;
   queue_.erase({std::exchange(found->second.due, due), region});
   queue_.emplace(due, region);
+  found->second.report.set_approximate_size(bytes);
 }
 
 void LedRegions::ReportAll() {

@@ -34,16 +34,17 @@ class LedRegions {
     Report report;
     Duration led_since{0};  // the time of the first report
   };
-  // Returns the report of a region that is due, or nothing. The report has neither the size nor the
-  // requests. Forgets regions that are not in `views` any more, because the store has removed its
-  // peer or has stopped.
+  // Returns the report of a region that is due, or nothing. The report has no requests, and
+  // usually no size. Forgets regions that are not in `views` any more, because the store has
+  // removed its peer or has stopped.
   std::optional<Due> TakeDue(const RegionViews& views, Duration now);
 
   // Returns the region with the lowest id above `region`, or nothing.
   std::optional<metapb::Region> After(RegionId region) const;
 
-  // Makes a region due at the time `due`, unless it is due before.
-  void ReportBy(RegionId region, Duration due);
+  // Makes a region due at the time `due`, unless it is due before. The next reports have this size,
+  // until kInterval has passed since it was measured. Measuring a busy region takes long.
+  void ReportBy(RegionId region, Duration due, uint64_t bytes);
   // Makes all regions due, because the scheduler may not know the last reports.
   void ReportAll();
 
@@ -52,6 +53,7 @@ class LedRegions {
     Report report = {};
     Duration due{0};
     std::optional<Duration> since = std::nullopt;  // the time of the first report
+    Duration size_expiry{0};
   };
 
   mutable Mutex mutex_;

@@ -198,8 +198,10 @@ asio::awaitable<absl::Status> Reporter::ReportRegions() {
     auto due = parts_.regions.TakeDue(parts_.store.views(), parts_.clock.Now());
     if (!due) break;
     LedRegions::Report& report = due->report;
-    TKV_CO_ASSIGN_OR_RETURN(const uint64_t bytes, SizeOf(parts_.kv, report.region()));
-    report.set_approximate_size(bytes);
+    if (report.approximate_size() == 0) {
+      TKV_CO_ASSIGN_OR_RETURN(const uint64_t bytes, SizeOf(parts_.kv, report.region()));
+      report.set_approximate_size(bytes);
+    }
     AddWork(*due);
     const absl::Status status = co_await parts_.scheduler.ReportRegion(std::move(report));
     if (status.ok()) continue;
@@ -217,8 +219,10 @@ void Reporter::AddWork(LedRegions::Due& due) {
   const bool is_notable =
       work && work->reads() + work->writes() >= std::max(kNotableWork, work_ / 100);
   // A new leader that gets requests should report their work as soon as it knows it.
-  if (is_notable || (!work && parts_.requests.RateOf(region, Duration::min()) > 0U))
-    parts_.regions.ReportBy(region.id(), parts_.clock.Now() + kNotableInterval);
+  if (is_notable || (!work && parts_.requests.RateOf(region, Duration::min()) > 0U)) {
+    parts_.regions.ReportBy(region.id(), parts_.clock.Now() + kNotableInterval,
+                            due.report.approximate_size());
+  }
   if (is_notable && parts_.divide_work)
     work->set_is_divisible(parts_.requests.FindSplitKey(region, 0).has_value());
   if (work) *due.report.mutable_work() = *std::move(work);

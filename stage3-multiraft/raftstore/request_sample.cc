@@ -18,9 +18,11 @@ uint64_t RateIn(const WeightedRequests& requests) {
 
 void RequestSample::Note(SampledRequest request) {
   constexpr size_t kRequestsMax = 500;
+  const uint64_t per_note = per_note_;  // Advance() may change it.
   MutexLock lock(mutex_);
   Advance();
   ++current_.noted;
+  current_.count += per_note;
   if (current_.requests.size() < kRequestsMax) {
     current_.requests.push_back(std::move(request));
     return;
@@ -84,7 +86,15 @@ RequestSample::HotKey RequestSample::FindHotKey() {
 
 void RequestSample::Advance() {
   const int64_t ended = (clock_.Now() - start_) / kSlice;
+  if (ended == 0) return;
   start_ += ended * kSlice;
+  // A few scans can keep a store busy, and a sixteenth of them would say little.
+  constexpr uint64_t kNotesWanted = 150;
+  const uint64_t before = std::exchange(requests_at_start_, requests_);
+  if (requests_at_start_ > before) {
+    per_note_ =
+        std::clamp<uint64_t>((requests_at_start_ - before) / kNotesWanted, 1, kRequestsPerNote);
+  }
   for (int64_t i = 0; i < std::min<int64_t>(ended, 2 * kSlices + 1); ++i) {
     std::ranges::stable_sort(current_.requests, {}, &SampledRequest::first_key);
     slices_.push_front(std::exchange(current_, {}));
@@ -97,13 +107,13 @@ WeightedRequests RequestSample::Collect(const metapb::Region& region, size_t fir
   constexpr double kSeconds = std::chrono::duration<double>(kWindow).count();
   WeightedRequests found;
   for (size_t i = first; i < end; ++i) {
-    const auto& [noted, requests] = slices_[i];
+    const auto& [noted, count, requests] = slices_[i];
     auto next =
         std::ranges::lower_bound(requests, region.start_key(), {}, &SampledRequest::first_key);
     for (; next != requests.end(); ++next) {
       if (!region.end_key().empty() && next->first_key >= region.end_key()) break;
-      found.push_back({&*next, static_cast<double>(noted * kRequestsPerNote) /
-                                   static_cast<double>(requests.size()) / kSeconds});
+      found.push_back(
+          {&*next, static_cast<double>(count) / static_cast<double>(requests.size()) / kSeconds});
     }
   }
   return found;

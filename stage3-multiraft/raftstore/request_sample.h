@@ -34,15 +34,16 @@ class RequestSample {
   // `clock` must outlive the sample. `seed` determines which keys are kept.
   RequestSample(const Clock& clock, uint64_t seed) : clock_(clock), random_(seed) {}
 
-  // Returns whether the caller should pass the key of its request to Note(), as for one of
-  // kRequestsPerNote requests. Call this for each request. It is fast and takes no lock.
+  // Returns whether the caller should pass its request to Note(). This is one of kRequestsPerNote
+  // requests, or more if there are few. Call this for each request. It is fast and takes no lock.
   bool PicksNext() {
-    // Pick one of the next kRequestsPerNote at random, because clients may repeat a pattern.
+    // Pick one of the next requests at random, because clients may repeat a pattern.
     constexpr uint64_t kMultiplier = 0x9e3779b97f4a7c15;
+    const uint64_t per_note = per_note_.load(std::memory_order_relaxed);
     const uint64_t number = requests_.fetch_add(1, std::memory_order_relaxed);
-    const uint64_t hash = number / kRequestsPerNote * kMultiplier;
+    const uint64_t hash = number / per_note * kMultiplier;
     const uint64_t place = ((hash ^ (hash >> 32)) * kMultiplier) >> 32;
-    return number % kRequestsPerNote == place % kRequestsPerNote;
+    return number % per_note == place % per_note;
   }
   void Note(SampledRequest request);
   // Notes a small read.
@@ -75,6 +76,7 @@ class RequestSample {
  private:
   struct Slice {
     uint64_t noted = 0;                         // the number of calls of Note()
+    uint64_t count = 0;                         // the number of requests that these calls stand for
     std::vector<SampledRequest> requests = {};  // a random part; sorted when the slice ends
   };
   static constexpr size_t kSlices = 5;  // in a window
@@ -88,10 +90,12 @@ class RequestSample {
 
   const Clock& clock_;
   std::atomic<uint64_t> requests_ = 0;
+  std::atomic<uint64_t> per_note_ = kRequestsPerNote;
 
   Mutex mutex_;
   Random random_ ABSL_GUARDED_BY(mutex_);
   Duration start_ ABSL_GUARDED_BY(mutex_) = clock_.Now();  // of the current slice
+  uint64_t requests_at_start_ ABSL_GUARDED_BY(mutex_) = 0;
   Slice current_ ABSL_GUARDED_BY(mutex_);
   // These are the slices of the last two windows, with the newest first.
   std::deque<Slice> slices_ ABSL_GUARDED_BY(mutex_) = std::deque<Slice>(2 * kSlices);

@@ -13,7 +13,6 @@ namespace {
 using raftstore::RequestSample;
 
 // These are the costs of the parts of a request, in the units of SampledRequest::cost.
-constexpr uint64_t kCostOfStep = 1;
 constexpr uint64_t kCostOfSearch = 4;
 constexpr uint64_t kCostOfChange = 6;
 constexpr uint64_t kBytesPerUnit = 256;
@@ -55,6 +54,7 @@ class SampledIterator final : public StorageIterator {
  public:
   SampledIterator(std::unique_ptr<StorageIterator> iterator, Tally& tally)
       : iterator_(std::move(iterator)), tally_(tally) {}
+  ~SampledIterator() override { tally_.Add(steps_, bytes_); }
 
   bool Valid() const override { return iterator_->Valid(); }
   void SeekToFirst() override { iterator_->SeekToFirst(); }
@@ -70,17 +70,17 @@ class SampledIterator final : public StorageIterator {
     iterator_->SeekForPrev(target);
   }
   void Next() override {
-    tally_.Add(kCostOfStep, 0);
+    ++steps_;
     iterator_->Next();
   }
   void Prev() override {
-    tally_.Add(kCostOfStep, 0);
+    ++steps_;
     iterator_->Prev();
   }
   std::string_view key() const override { return iterator_->key(); }
   std::string_view value() const override {
     const std::string_view value = iterator_->value();
-    tally_.Add(0, value.size());
+    bytes_ += value.size();
     return value;
   }
   absl::Status status() const override { return iterator_->status(); }
@@ -88,6 +88,8 @@ class SampledIterator final : public StorageIterator {
  private:
   const std::unique_ptr<StorageIterator> iterator_;
   Tally& tally_;
+  uint64_t steps_ = 0;
+  mutable size_t bytes_ = 0;
 };
 
 class SampledReader final : public StorageReader {

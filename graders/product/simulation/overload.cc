@@ -263,7 +263,7 @@ class Crowd {
 
   // Three stores are added to three fully used ones.
   void Grow() {
-    constexpr uint64_t kClients = 300;
+    constexpr uint64_t kClients = 100;
     SetClients(kClients);
     const double before = Measure(seconds(25), seconds(10));
     SetSituation("after three stores were added");

@@ -206,7 +206,7 @@ Plan Plan::DrawWithGrowth(uint64_t seed) {
   Plan plan = DrawWithOverload(seed);
   plan.overload->work = Overload::Work::kSmall;
   plan.overload->connections = 4;
-  plan.overload->step_time *= 2;
+  plan.overload->step_time *= 3;
   plan.overload->grows = true;
   std::erase(plan.store_flags, "--cluster.region-requests=0");
   return plan;

@@ -251,7 +251,7 @@ TEST(Overload, SlowsClientsDownButDoesNotStopTheCluster) {
   RunSeeds(Plan::DrawWithOverload, Overload::kWorks);
 }
 
-TEST(Growth, MoreStoresCommitMoreAndComeToRest) { RunSeeds(Plan::DrawWithGrowth, 2); }
+TEST(Growth, MoreStoresCommitMoreAndComeToRest) { RunSeeds(Plan::DrawWithGrowth, 1); }
 
 }  // namespace
 

@@ -1,6 +1,7 @@
 #include "stage3-multiraft/product/placement/load_plan.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cmath>
 #include <tuple>
@@ -13,14 +14,15 @@ namespace {
 
 // A smaller gain may be an error of the samples, and is not worth the moves.
 constexpr double kGainMin = 0.1;
-// A store is strained from this utilization on. Only then are its regions split, because a split
-// makes some transactions more expensive, and only then do they join groups.
+// Regions with many writes are split, and join groups, only if their store has this utilization.
+// Their split makes batches smaller, and some transactions more expensive.
 constexpr double kStrain = 0.35;
-// A region is split if it has more than this part of the mean load, and of its store's capacity.
-constexpr double kPartOfMeanMax = 0.25;
+// A region is split if it has more than one of these parts of the mean load. The first that helps
+// is taken. A region with a small part of its store's capacity is never split.
+constexpr std::array kPartsOfMean = {0.5, 0.25};
 constexpr double kPartOfCapacityMax = 0.05;
-// A region belongs in a group if this part of its work is writes.
-constexpr double kWritesForGroup = 0.15;
+// A region has many writes if they are this part of its work.
+constexpr double kManyWrites = 0.15;
 // These bound the time for a plan, during which the scheduler does nothing else.
 constexpr int kStepsMax = 128;
 constexpr size_t kRegionsPerStep = 24;
@@ -56,13 +58,20 @@ class Layout {
     return all.load();
   }
 
-  // Returns the work above which each strained store should split a region.
-  std::map<StoreId, double> SplitLimits() const {
+  // Returns the work above which each store should split a region.
+  std::map<StoreId, double> SplitLimits(double part_of_mean) const {
+    std::map<StoreId, BusyRegion> led;  // the sum of the regions that each store leads
+    for (const BusyRegion& region : regions_) {
+      led[region.stores.front()].reads += region.reads;
+      led[region.stores.front()].writes += region.writes;
+    }
     const double mean_load = mean();
     std::map<StoreId, double> limits;
-    for (const auto& [id, store] : stores_) {
-      if (UtilizationOf(id) < kStrain || store.load() <= mean_load) continue;
-      limits[id] = std::max(kPartOfMeanMax * mean_load * store.processors,
+    for (const auto& [id, sum] : led) {
+      const Store& store = stores_.at(id);
+      if (UtilizationOf(id) <= (HasManyWrites(sum) ? kStrain : 0) || store.load() <= mean_load)
+        continue;
+      limits[id] = std::max(part_of_mean * mean_load * store.processors,
                             kPartOfCapacityMax * store.work / UtilizationOf(id));
     }
     return limits;
@@ -75,7 +84,7 @@ class Layout {
     for (BusyRegion& region : regions_) {
       const StoreId leader = region.stores.front();
       const auto is_in_group = [&](StoreId id) { return Has(*stores_.at(leader).group, id); };
-      if (!NeedsGroup(region) || UtilizationOf(leader) < kStrain) continue;
+      if (!HasManyWrites(region) || UtilizationOf(leader) < kStrain) continue;
       if (std::ranges::all_of(region.stores, is_in_group)) continue;
       Stores next = Around(leader, region, /*avoided=*/0);
       if (!IsAllowed(region, next)) continue;
@@ -102,8 +111,8 @@ class Layout {
     double load() const { return work / processors; }
   };
 
-  static bool NeedsGroup(const BusyRegion& region) {
-    return region.writes >= kWritesForGroup * (region.reads + region.writes);
+  static bool HasManyWrites(const BusyRegion& region) {
+    return region.writes >= kManyWrites * (region.reads + region.writes);
   }
   static double WorkOn(StoreId id, const BusyRegion& region, const Stores& stores) {
     return (Has(stores, id) ? region.writes : 0) + (stores.front() == id ? region.reads : 0);
@@ -140,7 +149,7 @@ class Layout {
 
   // Returns the stores that the region should have if `leader` leads it.
   Stores Around(StoreId leader, const BusyRegion& region, StoreId avoided) const {
-    Stores candidates = NeedsGroup(region) ? *stores_.at(leader).group : region.stores;
+    Stores candidates = HasManyWrites(region) ? *stores_.at(leader).group : region.stores;
     std::erase_if(candidates, [&](StoreId id) { return id == leader || !CanHold(id, region); });
     std::ranges::stable_sort(candidates, {}, [&](StoreId id) {
       return std::tuple(id == avoided, !Has(region.stores, id), stores_.at(id).load());
@@ -240,14 +249,13 @@ LoadPlan PlanLoad(const LoadScene& scene, bool may_split) {
   Layout moved = present;
   const bool is_partial = moved.Relieve();
   if (is_partial) return {.moves = MovesTo(moved, scene), .is_partial = true};
-  if (may_split) {
-    std::map<StoreId, double> limits = present.SplitLimits();
+  for (const double part_of_mean : kPartsOfMean) {
+    std::map<StoreId, double> limits = present.SplitLimits(part_of_mean);
     std::vector<BusyRegion> parts = AfterSplits(scene.regions, limits);
-    if (parts.size() > scene.regions.size()) {
-      Layout split(scene, std::move(parts));
-      split.Relieve();
-      if (split.peak() < (1 - kGainMin) * moved.peak()) return {.split_above = std::move(limits)};
-    }
+    if (!may_split || parts.size() == scene.regions.size()) continue;
+    Layout split(scene, std::move(parts));
+    split.Relieve();
+    if (split.peak() < (1 - kGainMin) * moved.peak()) return {.split_above = std::move(limits)};
   }
   // The loads do not show what larger batches gain, so groups may cost a little balance.
   if (Layout grouped = present; grouped.Regroup()) {

@@ -37,7 +37,7 @@ constexpr int kLooksAveraged = 30;
 // After a move, the new leader measures for 10 s.
 constexpr Duration kMeasureTime = seconds(12);
 constexpr Duration kRoundPauseMax = minutes(3);
-constexpr Duration kSplitTimeMax = seconds(20);
+constexpr Duration kSplitTimeMax = seconds(6);
 constexpr Duration kMoveTimeMax = minutes(10);
 
 Stores StoresOf(const RegionReport& region) {
@@ -81,6 +81,24 @@ std::optional<Operator> StepTowards(const Stores& goal, const RegionReport& regi
   return scheduler::PlanTransfer(region, leader);
 }
 
+// Returns whether a store of the region has no capacity to spare, and has just given away a
+// replica.
+bool NeedsRest(const SchedulerCore& core, const RegionReport& region, Duration now) {
+  constexpr double kSaturated = 0.7;
+  constexpr Duration kRest = seconds(3);
+  const auto tires = [&](const Operator& plan) {
+    const StoreId from = plan.remove.store_id();
+    return scheduler::FindPeerOn(region, from) != nullptr &&
+           core.stores().Get(from).stats.utilization() >= kSaturated;
+  };
+  for (const auto& [id, running] : core.operators()) {
+    if (tires(running.plan)) return true;
+  }
+  return std::ranges::any_of(core.ended_operators().last(), [&](const auto& ended) {
+    return now - ended.ended < kRest && tires(ended.plan);
+  });
+}
+
 class LoadPlanner {
  public:
   std::optional<MergeAdvice> operator()(const SchedulerCore& core, const RegionReport& region,
@@ -93,6 +111,8 @@ class LoadPlanner {
       return MergeAdvice{.move = StepTowards(goal->second, region, core.stores())};
     // During a round, the other regions wait. They would take the few places for operators.
     if (busy_.contains(id) || IsInRound()) return MergeAdvice{};
+    // The move of an idle region relieves no store, and takes time from the clients.
+    if (LeaderWorkOf(region) < kBusyWorkMin && NeedsRest(core, region, now)) return MergeAdvice{};
     return std::nullopt;
   }
 

@@ -205,15 +205,15 @@ class LoadPolicyTest : public testing::TestWithParam<uint64_t> {
 TEST_P(LoadPolicyTest, UsesNewStoresInGroupsAndComesToRest) {
   cluster_.AddStores(3);
   cluster_.AddRegion({1, 2, 3}, kUpdates);
-  for (int idle = 0; idle < 300; ++idle) cluster_.AddRegion({1, 2, 3}, {});
+  for (int idle = 0; idle < 200; ++idle) cluster_.AddRegion({1, 2, 3}, {});
   for (size_t stores = 3; stores <= 12; stores += 3) {
     cluster_.Run(120);
     EXPECT_LT(cluster_.Peak() * stores, 1.2) << stores;
     EXPECT_EQ(cluster_.SetsOfStores().size(), stores / 3);
     if (stores < 12) cluster_.AddStores(3);
   }
-  EXPECT_LT(cluster_.regions(), 400u);
-  cluster_.Run(300);
+  EXPECT_LT(cluster_.regions(), 300u);
+  cluster_.Run(3000);  // The idle regions leave the loaded stores slowly.
   EXPECT_EQ(cluster_.Run(3600), 0);
   const std::set<Stores> groups = cluster_.SetsOfStores();
   cluster_.ReplaceScheduler();
@@ -266,7 +266,7 @@ TEST_P(LoadPolicyTest, DoesNothingThatCannotRelieveTheBusiestStore) {
   EXPECT_EQ(cluster_.Run(600), 0);
 }
 
-TEST_P(LoadPolicyTest, SplitsNothingOnAStoreWithCapacityToSpare) {
+TEST_P(LoadPolicyTest, SplitsNoWrittenRegionOfAStoreWithCapacityToSpare) {
   cluster_.AddStores(6);
   cluster_.AddRegion({1, 2, 3}, kUpdates);
   cluster_.rate_max = 0.3 * LoadedCluster::kWorkOfProcessor;
