@@ -63,6 +63,9 @@ def grow(plan: Plan, state: Path) -> Iterator[Line]:
         for pid in pids_of(cluster.servers):
             quotas.limit(pid)
         regions, rates = len(regions_of(cluster)), list[float]()
+        # The first stores need some time to notice the load. Too low a first rate would flatter us.
+        first_clients = plan.stores[0] * plan.clients_per_store
+        subject.measure_after(0, plan.workload, first_clients, plan.job.seconds / 2)
         for stores in plan.stores:
             line = measure_step(plan, stores, cluster, subject, quotas) | placement(cluster)
             line["splits"], regions = line["regions"] - regions, line["regions"]
