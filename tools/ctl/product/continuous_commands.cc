@@ -80,6 +80,14 @@ void PrintSpans(Session& session, const backup::Catalog& catalog) {
   }
 }
 
+// Returns what the problems of a verified catalog mean.
+const char* ConsequenceOf(const backup::Catalog& catalog, size_t problems) {
+  if (catalog.fulls.empty()) return "the backup cannot be restored";
+  const bool lacks_only_identity = catalog.name.empty() && problems == 1;
+  return lacks_only_identity ? "no data is lost, but backup --follow needs this file to continue"
+                             : "only the moments above can be restored";
+}
+
 }  // namespace
 
 ExitCode RunFollow(Session& session, const Arguments& arguments) {
@@ -114,9 +122,7 @@ ExitCode RunVerifyContinuous(Session& session, const Arguments& arguments) {
                 << Counted(catalog->fulls.size(), "full backup") << '\n';
   }
   PrintSpans(session, *catalog);
-  return ReportProblems(session, problems,
-                        catalog->fulls.empty() ? "the backup cannot be restored"
-                                               : "only the moments above can be restored");
+  return ReportProblems(session, problems, ConsequenceOf(*catalog, problems.size()));
 }
 
 bool IsContinuousBackup(const Arguments& arguments) {

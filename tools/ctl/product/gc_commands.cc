@@ -43,6 +43,10 @@ absl::StatusOr<rangepb::GetGCStateResponse::State> ReadHolds(const Session& sess
   return response.state();
 }
 
+std::optional<ranges::BackupMark> AsFailureMark(const rangepb::Barrier& hold) {
+  return ranges::AsBackupMark(hold.name(), hold.timestamp(), ranges::kFailureSuffix);
+}
+
 absl::Status CheckHasVersions(Session& session) {
   TKV_ASSIGN_OR_RETURN(const bool has_versions, session.HasTransactions());
   if (has_versions) return absl::OkStatus();
@@ -63,6 +67,7 @@ absl::Status PrintHolds(Session& session) {
       backups += Concat("the backup ", name, " has reached ", DateText(mark->reached), '\n');
       continue;
     }
+    if (AsFailureMark(hold)) continue;  // It keeps no versions, and the doctor reports it.
     const bool blocks = hold.timestamp() <= safe_point;
     TableRow& row = rows.emplace_back(TableRow{
         session.Text(hold.name()), DateText(hold.timestamp()), blocks ? "yes" : "no", "never"});
@@ -190,6 +195,10 @@ absl::StatusOr<std::map<std::string, std::string>> DescribeLateBackups(const Ses
   if (absl::IsUnimplemented(state.status())) return late;  // The scheduler has no named holds.
   TKV_RETURN_IF_ERROR(state.status());
   uint64_t now = 0;
+  std::map<std::string, uint64_t> last_fulls;  // of the backups whose full backups fail
+  for (const rangepb::Barrier& hold : state->barriers()) {
+    if (const auto failure = AsFailureMark(hold)) last_fulls[failure->backup] = failure->reached;
+  }
   for (const rangepb::Barrier& hold : state->barriers()) {
     const auto mark = ranges::AsBackupMark(hold.name(), hold.timestamp());
     if (!mark) continue;
@@ -200,10 +209,16 @@ absl::StatusOr<std::map<std::string, std::string>> DescribeLateBackups(const Ses
       now = present.timestamp();
     }
     const std::chrono::milliseconds lag(MillisecondsOf(now) - MillisecondsOf(mark->reached));
-    if (lag <= kBackupLagMax) continue;
     const std::string name = session.Text(mark->backup);
-    late[name] = Concat("the continuous backup ", name, " has nothing after ",
-                        MomentText(mark->reached, now));
+    if (lag > kBackupLagMax) {
+      late[name] = Concat("the continuous backup ", name, " has nothing after ",
+                          MomentText(mark->reached, now));
+    } else if (const auto full = last_fulls.find(mark->backup); full != last_fulls.end()) {
+      late[name] = Concat("the continuous backup ", name,
+                          " has the newest changes, but its full backups keep failing; the last "
+                          "one is of ",
+                          MomentText(full->second, now));
+    }
   }
   return late;
 }

@@ -67,7 +67,8 @@ ExitCode RunGcRelease(Session& session, const Arguments& arguments);
 ExitCode RunGcRun(Session& session, const Arguments& arguments);
 // Returns a sentence about the named hold that keeps the safe point from rising, or "".
 std::string DescribeBlockingHold(const Session& session);
-// Returns a sentence about each continuous backup that is behind, by the name of the backup.
+// Returns a sentence about each continuous backup that is behind, or whose full backups keep
+// failing, by the name of the backup.
 absl::StatusOr<std::map<std::string, std::string>> DescribeLateBackups(const Session& session);
 
 // Prints the script for a shell, or the words that may follow the typed ones.

@@ -4,6 +4,7 @@ import itertools
 import json
 import os
 import re
+import resource
 import shutil
 import threading
 from unittest import mock
@@ -207,6 +208,29 @@ class ContinuousTest(UndoTest):
         self.assertEqual(self.spans()[-1][1], int(segment.name.split("-")[0]))
         self.assertEqual(self.last.returncode, 1)
         self.assertIn("are missing", self.last.stdout)
+
+    def test_a_missing_identity_loses_no_data(self):
+        self.begin(stores=1)
+        backup = self.start_backup()
+        backup.kill()
+        backup.wait()
+        (self.root / "backup/CONTINUOUS").unlink()
+        self.assertIn("\nno data is lost, but", self.ctl("verify-backup", "backup").stdout)
+        self.assertEqual(self.last.returncode, 1)
+        self.assertEqual(self.data("--backup", "backup"), self.data())
+
+    def test_the_doctor_reports_failing_full_backups(self):
+        self.begin()
+        self.must("put", "large", os.urandom(32 << 10).hex())
+        words = ("backup", "--follow", "--to", "backup", "--interval=300ms", "--full-every=2s")
+        backup = self.open_ctl(*words, restore_signals=False)  # Python ignores SIGXFSZ.
+        self.wait_for_backup()
+        # The segments are smaller than this limit for files, and the full backups are larger.
+        resource.prlimit(backup.pid, resource.RLIMIT_FSIZE, (16 << 10, resource.RLIM_INFINITY))
+        self.wait_for_doctor("its full backups keep failing")
+        self.wait_for_backup()
+        resource.prlimit(backup.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY,) * 2)
+        self.insist("doctor")
 
     def test_the_doctor_and_a_metric_report_a_stopped_backup(self):
         self.begin()

@@ -34,6 +34,8 @@ constexpr size_t kLanesMax = 8;
 constexpr Limit<size_t> kLaneRegionsMin = {"regions of a lane of a backup", 8};
 constexpr Duration kUpkeepIntervalMax = std::chrono::minutes(1);
 constexpr Duration kFullPauseMax = std::chrono::minutes(10);
+// If more full backups than this fail in a row, the doctor reports it.
+constexpr int kQuietFailuresMax = 2;
 // The stores of a cluster change over time, so their addresses are learned again.
 constexpr Duration kConnectionAgeMax = std::chrono::hours(1);
 
@@ -151,6 +153,13 @@ class Follower {
                              std::chrono::seconds::max());
   }
 
+  absl::Status RenewFailureMark() {
+    const Duration ttl = 2 * request_.interval + std::chrono::seconds(10);
+    return cluster_->SetHold(Concat(identity_.name, ranges::kFailureSuffix),
+                             base_ + ranges::kMarkOffset,
+                             std::chrono::ceil<std::chrono::seconds>(ttl));
+  }
+
   // Finds out whether the segments can go on at `position_`. If not, begins again in the present.
   absl::Status Resume(bool reconnects) {
     TKV_RETURN_IF_ERROR(reconnects ? Reconnect() : CheckIdentity());
@@ -190,7 +199,9 @@ class Follower {
     TKV_RETURN_IF_ERROR(WriteSegment(disk_, identity_, {position_, now}, fill));
     position_ = now;
     TKV_RETURN_IF_ERROR(cluster_->SetHold(identity_.name, now, request_.hold));
-    return IsCovered() ? SetMark(now) : absl::OkStatus();
+    if (!IsCovered()) return absl::OkStatus();
+    TKV_RETURN_IF_ERROR(SetMark(now));
+    return full_failures_ > kQuietFailuresMax ? RenewFailureMark() : absl::OkStatus();
   }
 
   // Divides the keys at some of the region bounds that the last call has met. Any bounds are right.
@@ -256,6 +267,7 @@ class Follower {
     full_pause_ =
         made.ok() ? Duration() : std::min(2 * full_pause_ + request_.interval, kFullPauseMax);
     next_full_ = clock_.Now() + full_pause_;
+    full_failures_ = made.ok() ? 0 : full_failures_ + 1;
     if (made.ok()) return;
     request_.on_note(Concat("cannot make a full backup, and tries again: ", MessageOf(made)));
   }
@@ -275,6 +287,7 @@ class Follower {
 
   std::atomic<uint64_t> last_gap_ = 0;  // the end of the last gap that this process has written
   std::atomic<uint64_t> base_ = 0;      // the last result of FullBackups::FindBase()
+  std::atomic<int> full_failures_ = 0;  // in a row
   // While this is true, only the second thread uses the next four members.
   std::atomic<bool> is_in_upkeep_ = false;
   FullBackups fulls_{disk_, request_.folder, request_.retention, request_.on_note};

@@ -75,6 +75,8 @@ class UndoDialog {
     size_t shown = PrintBursts(deletions, "deletion", " --only-deletions");
     if (!arguments_.only_deletions) shown += PrintBursts(writes, "write", "");
     Say(shown > 0 ? "To see what an undo would do, repeat the command with one of these lines.\n"
+                    "A period also has the good changes that came just before or after a mistake. "
+                    "Add --all to check each key.\n"
                   : "No period stands out. Name one with --from and --to.\n");
     if (deletions.changes() + writes.changes() == 0) Say(HintForPrefix());
     if (after == history_.horizon() && after != 0 && arguments_.directory.empty()) {

@@ -113,9 +113,12 @@ absl::Status RangeHistory::HoldOldest(const backup::Selection& range) {
                                               {"undo", horizon.timestamp, sources_.on_note}));
   }
   if (hold_ == nullptr) return Unavailable("garbage collections keep running; try again");
-  // This weaker hold leaves the user time for the next command. If it is refused, so was the other
-  // one, and the user has got a note.
-  WaitFor(InlineExecutor(), cluster.database().Keep(horizon())).IgnoreError();
+  // This weaker hold leaves the user time for the next command. This command does not need it.
+  const absl::Status kept = WaitFor(InlineExecutor(), cluster.database().Keep(horizon()));
+  if (!kept.ok()) {
+    sources_.on_note(Concat("cannot keep the old versions for your next command, so the cluster ",
+                            "may delete them before it: ", MessageOf(kept)));
+  }
   return absl::OkStatus();
 }
 
