@@ -161,7 +161,7 @@ def has_rival(log: Log, logs: Iterable[Log]) -> bool:
 def commitment(random: Random, play: Play) -> Values:
     """Asks for a new leader's commit index after each acknowledgement, and about its crash."""
     can_be_lost = random.choice([True, False])
-    quiet = random.randint(2 if can_be_lost else 1, 4)  # A commit would save the old entries.
+    quiet = random.randint(2, 4)  # The crash comes before the first commit.
 
     def attempt() -> Values | None:
         group = diverged(random, play)
@@ -177,7 +177,7 @@ def commitment(random: Random, play: Play) -> Values:
         log, commit = start.logs[leader], start.members[leader]["commit"]
         acks = first(lambda: acknowledgements(random, start, leader, quiet))
         steps = acknowledged(start, leader, acks)
-        crash = after_crash(random, steps[1 : quiet if can_be_lost else -1], leader, can_be_lost)
+        crash = after_crash(random, steps[1:quiet], leader, can_be_lost)
         if crash is None:
             return None
         commits, rows = [after.members[leader]["commit"] for after in steps], []
@@ -233,14 +233,15 @@ def acknowledged(run: Group, leader: int, acks: list[Ack]) -> list[Group]:
 def after_crash(
     random: Random, steps: list[Group], leader: int, can_be_lost: bool
 ) -> Values | None:
-    """Looks for a step and an old entry on a majority, for which the verdict is `can_be_lost`."""
+    """Looks for a step and an uncommitted entry on a majority, whose verdict is `can_be_lost`."""
     for number in random.sample(range(1, len(steps) + 1), len(steps)):
         group = steps[number - 1].after(f"crash {leader}")
         logs, elections = dict(group.logs), group.elections()
         log = logs.pop(leader)
-        for index in range(log.index(log[-1]), 0, -1):
+        commit = max(one["commit"] for one in steps[number - 1].members.values())
+        for index in range(log.index(log[-1]), commit, -1):
             lacking = [one for one in logs if shared(log, logs[one]) < index]
-            if len(lacking) > 2 or not any(logs[one][-1] > log[index - 1] for one in lacking):
+            if len(lacking) not in (1, 2):
                 continue
             rivals = [one for one in winners(elections) if one in lacking]
             if bool(rivals) == can_be_lost:

@@ -164,6 +164,7 @@ class KeysTest(unittest.TestCase):
                 self.assertEqual(int(answer), commits[-1])
             logs, old = logs_of(values["crash_logs"]), tuple(numbers(values["old"]))
             self.assertGreaterEqual(sum(old in entries(one) for one in [log, *logs.values()]), 3)
+            self.assertGreater(old[0], commits[values["step"]], "the entry is committed")
             is_lost = any(
                 old not in entries(logs[one]) for one in self.checked_winners(values, logs)
             )
