@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import argparse
 import contextlib
 import sys
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from .. import build, ignored
@@ -27,6 +29,29 @@ WITH_HISTORY = (
     "(such as 2b-network and 3b-crash), and 4d-clients. For these, there is none if the task "
     "has crashed, or if no client has made a request with this seed"
 )
+
+
+def add_seed_flags(parser: Parser, defaults: str) -> None:
+    """Adds the flags that choose seeds. `defaults` names the file with their usual number."""
+    flag = parser.add_argument
+    flag("--seed", type=seed, metavar="N", help="run only this seed, to repeat a failure")
+    flag("--seeds", type=seed_count, metavar="N", help=f"seeds per task (default: see {defaults})")
+    flag("--seed-base", type=seed, metavar="N", help="the first seed (default: 1)")
+
+
+def shared_options(parser: Parser, read: argparse.Namespace) -> Options:
+    """Returns the options of the flags that ./tinykv project has, too. Errors: UsageError."""
+    if read.seed is not None and (read.seeds is not None or read.seed_base is not None):
+        parser.error("--seed cannot be combined with --seeds or --seed-base")
+    return Options(
+        only=read.only,
+        preset=read.preset,
+        seed=read.seed,
+        seeds=read.seeds,
+        seed_base=1 if read.seed_base is None else read.seed_base,
+        trace=read.trace,
+        prints=read.prints,
+    )
 
 
 def add_flags(parser: Parser) -> None:
@@ -53,9 +78,7 @@ def add_flags(parser: Parser) -> None:
         type=build.preset,
         help=f"{', '.join(SLOWNESS)} (default: release)",
     )
-    flag("--seed", type=seed, metavar="N", help="run only this seed, to repeat a failure")
-    flag("--seeds", type=seed_count, metavar="N", help="seeds per task (default: see the manifest)")
-    flag("--seed-base", type=seed, metavar="N", help="the first seed (default: 1)")
+    add_seed_flags(parser, "the manifest")
     flag(
         "--trace",
         action="store_true",
@@ -91,20 +114,8 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         parser.error("--history writes one run: select one task with --only")
     if read.preset not in SLOWNESS:
         parser.error(f"the preset {read.preset} cannot grade, because it excludes gRPC")
-    if read.seed is not None and (read.seeds is not None or read.seed_base is not None):
-        parser.error("--seed cannot be combined with --seeds or --seed-base")
-    options = Options(
-        parts=read.parts,
-        only=read.only,
-        preset=read.preset,
-        seed=read.seed,
-        seeds=read.seeds,
-        seed_base=1 if read.seed_base is None else read.seed_base,
-        trace=read.trace,
-        history=read.history,
-        prints=read.prints,
-        strict=read.strict,
-    )
+    shared = shared_options(parser, read)
+    options = replace(shared, parts=read.parts, history=read.history, strict=read.strict)
     if read.watch:
         files = read.json, read.junit
         watch(workspace, lambda: run(workspace, options, *files, poll=save_check(workspace)))

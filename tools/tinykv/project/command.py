@@ -14,8 +14,9 @@ from dataclasses import replace
 from .. import build
 from ..classroom import kit
 from ..console import BOLD, GREEN, RED, Failure, UsageError, colour, say
-from ..flags import Parser, seed, seed_count
+from ..flags import Parser
 from ..grade import causes, report, verdicts
+from ..grade.command import add_seed_flags, shared_options
 from ..grade.grader import Grader, Options, check_single_run
 from ..grade.points import Task
 from ..grade.result import Report
@@ -47,17 +48,13 @@ def parse(parser: Parser, words: Sequence[str]) -> argparse.Namespace:
     what("--bug", metavar="ID", help="run the tasks with this planted bug")
     flag("--only", action="append", default=[], metavar="TASK", help="one task; may be repeated")
     flag("--preset", default="release", choices=PRESETS, help="as for ./tinykv grade")
-    flag("--seed", type=seed, metavar="N", help="run only this seed, to repeat a failure")
-    flag("--seeds", type=seed_count, metavar="N", help=f"seeds per task (default: see {TASKS})")
-    flag("--seed-base", type=seed, metavar="N", help="the first seed (default: 1)")
+    add_seed_flags(parser, TASKS)
     flag("--trace", action="store_true", help="draw the last run of each task")
     flag("--prints", action="store_true", help="with --seed: show all that your code prints")
     read = parser.parse(words)
     read.name = read.name.removeprefix(f"{PROJECTS}/").rstrip("/")  # A shell completes a path.
     if not NAME.fullmatch(read.name):
         parser.error("NAME must begin with a small letter, and have up to 40 of a-z, 0-9, _ and -")
-    if read.seed is not None and (read.seeds is not None or read.seed_base is not None):
-        parser.error("--seed cannot be combined with --seeds or --seed-base")
     if read.bugs and (read.trace or read.prints):
         parser.error("--trace and --prints show one run: name one bug with --bug")
     return read
@@ -66,6 +63,7 @@ def parse(parser: Parser, words: Sequence[str]) -> argparse.Namespace:
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv project with the flags in `words`."""
     read = parse(parser, words)
+    options = replace(shared_options(parser, read), command=f"./tinykv project {read.name}")
     if not (workspace.root / PROJECTS / "CMakeLists.txt").is_file():
         raise Failure("this hand-out has no final projects yet; they come with part 2c")
     project = Project(workspace, read.name)
@@ -74,16 +72,6 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         say(f"{project.path} is a copy of the example; run it with ./tinykv project {read.name}")
         return 0
     project.check_exists()
-    options = Options(
-        only=read.only,
-        preset=read.preset,
-        seed=read.seed,
-        seeds=read.seeds,
-        seed_base=1 if read.seed_base is None else read.seed_base,
-        trace=read.trace,
-        prints=read.prints,
-        command=f"./tinykv project {read.name}",
-    )
     if read.bugs:
         return 0 if finds_all(project, project.bugs(), options) else 1
     if read.bug is None:
