@@ -2,10 +2,10 @@
 // operations in which a single client of a plain map would have got the same results?
 //
 // In this order, each operation must take effect at one moment between its call and its return
-// (Herlihy and Wing, 1990). The search is the algorithm of Wing and Gong with Lowe's cache of
-// visited configurations ("Testing for linearizability", 2017, section 2). It checks each key
-// separately, because a history is linearizable if the history of each key is (locality; Herlihy
-// and Wing, section 3).
+// (Herlihy and Wing, 1990). The search is the algorithm of Wing and Gong with a cache of visited
+// configurations: the "graph search" of Lowe's "Testing for linearizability" (2017). It checks each
+// key separately, because a history is linearizable if the history of each key is (locality;
+// Herlihy and Wing, theorem 1).
 #pragma once
 
 #include <cstdint>
