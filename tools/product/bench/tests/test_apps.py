@@ -8,8 +8,8 @@ import unittest
 from collections import Counter
 from unittest import mock
 
-from product.bench.apps import chart, command, costs, delay, report, rounds, syncs
-from product.bench.apps.job import GENERATOR, PEERS, ROWS, Result, Sample
+from product.bench.apps import command, costs, delay, report, rounds, syncs, table
+from product.bench.apps.job import GENERATOR, PEERS, Result, Sample
 from tests.helpers import ScratchTest
 from tinykv.console import Failure, UsageError
 from tinykv.process import output_of
@@ -177,13 +177,14 @@ class ReportTest(unittest.TestCase):
         expected = ["a sync takes 0.100 ms", "a slow sync takes 1.200 ms"]
         self.assertEqual(report.sync_times(results), expected)
 
-    def test_the_chart_has_the_ratios_to_postgres_without_delay(self):
+    def test_the_table_of_the_manual_has_the_ratios_to_postgres(self):
         lines = []
         for row, delay_ms, rate in (("row", 0, 1), ("counter", 0, 5), ("row", 1, 9)):
             samples = {"tinykv": [Sample(1, rate)], "postgres": [Sample(1, 2)]}
             lines += report.lines_of(Result(row, delay_ms, samples, 1))
-        self.assertRegex(chart.chart(lines), r'counter: 2.50", .*\n.* 3\n  bar \[2.5, 0.5\]$')
-        self.assertLessEqual(set(chart.LABELS), set(ROWS))
+        rows = [row[2:].split(" | ") for row in table.table(lines).splitlines()[2:]]
+        expected = [("`row`", "0.50"), ("`counter`", "2.50"), ("`row`", "4.50")]
+        self.assertEqual([(row[0], row[4]) for row in rows], expected)
 
 
 class SetUpTest(ScratchTest):
