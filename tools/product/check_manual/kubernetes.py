@@ -19,7 +19,7 @@ from tinykv import build
 from tinykv.console import Failure, UsageError, duration
 
 from ..package import debs
-from . import kubernetes_node, pages
+from . import backups, kubernetes_node, pages
 from .check import Check, Scenario
 from .pages import Block
 from .roots import CHECKOUT, Terminal
@@ -210,11 +210,20 @@ def open_dashboard(cluster: Cluster) -> None:
     cluster.wait_for(f"curl -fsS --noproxy '*' -m 10 -o /dev/null {keys} https://localhost:2381/")
 
 
+def back_up(cluster: Cluster) -> None:
+    """Adds the continuous backup, uses it, and copies its volume."""
+    admin = Terminal(cluster.root, "root", CHECKOUT)  # The two pages have different functions ctl.
+    admin.seconds_max = COMMAND_SECONDS_MAX
+    admin.follow(backups.MANIFEST)
+    backups.undo_deletion(admin, "/backup/tinykv", f"{KUBECTL} delete pod tinykv-backup-0")
+    admin.follow(backups.COPY_VOLUME)
+
+
 STEPS = {
     step.__name__.replace("_", "-"): step
     for step in (
         *(update_schedulers, update_stores, lose_and_evict, lose_and_update),
-        *(add_store, remove_store, change_setting, open_dashboard),
+        *(add_store, remove_store, change_setting, open_dashboard, back_up),
     )
 }
 
@@ -268,7 +277,7 @@ def kubernetes(check: Check) -> None:
 
 BLOCKS = [
     *(PREPARE, TRIAL, START, EXAMINE, ADD_USER, UPDATE, REPLACE, GROW, SHRINK),
-    *(CHANGE, STOP, RESUME, REMOVE),
+    *(CHANGE, backups.MANIFEST, backups.COPY_VOLUME, STOP, RESUME, REMOVE),
 ]
 SCENARIOS = [
     Scenario("kubernetes", "its guide, on a real node", kubernetes, BLOCKS, is_nightly=False),

@@ -123,7 +123,7 @@ def write_image(root: Root, programs: Path, names: Sequence[str]) -> None:
         libraries = re.findall(r"/\S+", output_of(["ldd", program]))
         output_of(["cp", "--dereference", "--parents", *libraries, layer])
     shutil.copy(root.path / "bin/busybox", layer / "usr/bin")
-    for name in ("sh", "sleep"):
+    for name in ("sh", "sleep", "tar"):
         (layer / "usr/bin" / name).symlink_to("busybox")
     root.run("cd /srv/image; tar -C layer -cf layer.tar .")
     digest = hashlib.sha256(root.file("/srv/image/layer.tar").read_bytes()).hexdigest()
@@ -257,7 +257,7 @@ def volume(number: int) -> dict[str, object]:
         "kind": "PersistentVolume",
         "metadata": {"name": f"disk-{number}"},
         "spec": {
-            "capacity": {"storage": "20Gi"},
+            "capacity": {"storage": "100Gi"},
             "accessModes": ["ReadWriteOnce"],
             "local": {"path": f"/volumes/{number}"},
             "nodeAffinity": {"required": {"nodeSelectorTerms": [anywhere]}},

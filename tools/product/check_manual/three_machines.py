@@ -7,10 +7,11 @@ from pathlib import Path
 
 from tinykv.process import output_of
 
+from . import backups
 from .check import OLD_RELEASE, Check, Scenario
 from .one_machine import INSTALL, STEP_SECONDS_MAX, UNITS, machine
 from .pages import Block
-from .roots import USER, Root, newcomer, packages_of
+from .roots import USER, Root, Terminal, newcomer, packages_of
 
 CONFIGURE = Block(INSTALL, "my-cluster db1 db2 db3")
 START = Block(INSTALL, "scp build/packages")
@@ -129,6 +130,10 @@ def machines(check: Check) -> None:
     site.admin.follow(RENEW)
     as_shop = ". ~/my-cluster/clients/shop/shop.env; tinykv-ctl put order 1"
     site.admin.root.wait_for(site.admin.script(as_shop), USER)
+    site.admin.follow(backups.COPY_FILES, {"vault": "db3"})
+    vault = Terminal(site.hosts["db3"], USER, f"/home/{USER}", is_attended=True)
+    vault.seconds_max = STEP_SECONDS_MAX
+    vault.follow(backups.UNIT)
     lose = "systemctl stop tinykv-scheduler; rm -r /var/lib/tinykv/scheduler"
     site.hosts["db1"].run(f"{lose}; systemctl start tinykv-scheduler")
     site.expect_probe(site.hosts["db1"], "/readyz", 200)
@@ -139,6 +144,7 @@ def machines(check: Check) -> None:
     for root in site.hosts.values():
         site.connect(root)
     site.expect_health("after all machines were killed")
+    backups.undo_deletion(vault, "/var/lib/tinykv-backup", "sudo systemctl kill tinykv-backup")
     site.expect_no_loss()
 
 
@@ -185,7 +191,8 @@ def roll(site: Site) -> None:
 
 
 STEPS = [CONFIGURE, START, EXAMINE]
+LATER_STEPS = [RENEW, backups.COPY_FILES, backups.UNIT]
 SCENARIOS = [
-    Scenario("machines", "three machines with TLS, under faults", machines, [*STEPS, RENEW]),
+    Scenario("machines", "three machines with TLS, under faults", machines, STEPS + LATER_STEPS),
     Scenario("upgrade", "their rolling upgrade; a late address", upgrade, [*STEPS, CAN_STOP]),
 ]
