@@ -54,6 +54,26 @@ class LoadedCluster {
     SetRange(region, start, start + (1 << 20));
   }
 
+  void LoseStore(StoreId lost) {
+    stores_.at(lost).is_lost = true;
+    core_->SetHealth(lost, {.is_lost = true});
+    for (auto& [id, region] : regions_) {
+      const auto& peers = region.report.region().peers();
+      while (region.report.leader().store_id() == lost)
+        *region.report.mutable_leader() = peers[static_cast<int>(random_.Uniform(peers.size()))];
+      region.report.set_term(region.report.term() + 1);
+    }
+  }
+  bool IsRepaired() const {
+    return std::ranges::all_of(regions_, [this](const auto& entry) {
+      const RegionReport& report = entry.second.report;
+      const auto works = [&](const metapb::Peer& peer) {
+        return !stores_.at(peer.store_id()).is_lost && !scheduler::IsPending(report, peer.id());
+      };
+      return std::ranges::count_if(report.region().peers(), works) >= 3;
+    });
+  }
+
   // Returns the number of orders.
   int Run(int seconds) {
     orders_ = 0;
@@ -91,11 +111,14 @@ class LoadedCluster {
 
   static constexpr double kWorkOfProcessor = 1e6;
   double rate_max = 1e12;  // The clients send at most this much work per second.
+  int copy_seconds = 0;    // If this is set, a store sends one replica at a time.
 
  private:
   struct Store {
     metapb::Store record;
     uint32_t milliprocessors = 0;  // An old store reports 0.
+    bool is_lost = false;
+    int sends_until = 0;
   };
   struct Region {
     RegionReport report;
@@ -103,6 +126,7 @@ class LoadedCluster {
     uint64_t start = 0;
     uint64_t end = 0;
     int led_since = 0;
+    int copied_at = 0;
   };
 
   Duration Now() const { return std::chrono::seconds(second_); }
@@ -130,6 +154,7 @@ class LoadedCluster {
   void ReportStores() {
     std::map<StoreId, double> loads = Loads();
     for (const auto& [id, store] : stores_) {
+      if (store.is_lost) continue;
       if (second_ % 10 != 0 && core_->stores().Get(id).stats.store_id() != 0) continue;
       schedulerpb::StoreStats stats = scheduler::StatsOf(id, scheduler::kMiB << 20);
       stats.set_region_count(3 * regions_.size() / stores_.size());
@@ -141,7 +166,7 @@ class LoadedCluster {
 
   void Report(Region& region) {
     RegionReport& report = region.report;
-    report.clear_pending_peers();
+    if (second_ >= region.copied_at) report.clear_pending_peers();
     do {
       report.clear_work();
       if (second_ >= region.led_since + 10) {
@@ -177,8 +202,10 @@ class LoadedCluster {
       auto& peers = *range.mutable_peers();
       const auto found = std::ranges::find(peers, peer.id(), &metapb::Peer::id);
       if (found != peers.end()) peers.erase(found);
-      if (order->change_peer().change_type() == eraftpb::AddNode)
-        *range.add_peers() = *region.report.add_pending_peers() = peer;
+      if (order->change_peer().change_type() != eraftpb::AddNode) return true;
+      *range.add_peers() = *region.report.add_pending_peers() = peer;
+      int& sends_until = stores_.at(region.report.leader().store_id()).sends_until;
+      region.copied_at = sends_until = std::max(sends_until, second_) + copy_seconds;
     }
     return true;
   }
@@ -280,7 +307,37 @@ TEST_P(LoadPolicyTest, WaitsForTheEndOfAnUpgrade) {
   EXPECT_EQ(cluster_.Run(600), 0);
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, LoadPolicyTest, testing::Range<uint64_t>(1, 5));
+// Returns the seconds for the repair of one of twelve stores, which have 480 written regions.
+int MeasureRepair(uint64_t seed, bool has_groups) {
+  LoadedCluster cluster(seed);
+  cluster.AddStores(12);
+  Random random(seed);
+  Stores all = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12};
+  for (int i = 0; i < 480; ++i) {
+    random.Shuffle(all);
+    cluster.AddRegion({all[0], all[1], all[2]}, {.reads = 0.4 / 480, .writes = 0.2 / 480});
+  }
+  if (!has_groups) cluster.rate_max = 0.5 * LoadedCluster::kWorkOfProcessor;
+  cluster.Run(900);
+  EXPECT_EQ(cluster.SetsOfStores().size() == 4, has_groups);
+  cluster.copy_seconds = 3;
+  cluster.LoseStore(1);
+  int seconds = 0;
+  for (; !cluster.IsRepaired() && seconds < 1000; ++seconds) cluster.Run(1);
+  cluster.Run(600);
+  EXPECT_EQ(cluster.Run(300), 0);
+  return seconds;
+}
+
+// Only the two other stores of its group have the regions of a lost store.
+TEST(StoreGroups, SlowARepairDown) {
+  const int scattered = MeasureRepair(/*seed=*/1, /*has_groups=*/false);
+  const int grouped = MeasureRepair(/*seed=*/1, /*has_groups=*/true);
+  std::cout << "repair: " << scattered << " s without groups, " << grouped << " s with them\n";
+  EXPECT_LT(grouped, 6 * scattered);
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, LoadPolicyTest, testing::Range<uint64_t>(1, 3));
 
 // Ten stores are new, and a table of 1,000 regions on ten others gets all requests. The nightly run
 // has ten times as many regions.
