@@ -13,6 +13,7 @@
 #include "stage4-txn/txn/extras/heart_beat.h"
 #include "stage4-txn/txn/extras/prewriter.h"
 #include "stage4-txn/txn/extras/read_view.h"
+#include "stage4-txn/txn/extras/second_phase.h"
 #include "stage4-txn/txn/extras/write_edits.h"
 #include "stage4-txn/txn/get.h"
 #include "stage4-txn/txn/key_errors.h"
@@ -230,8 +231,9 @@ asio::awaitable<absl::StatusOr<DetailedPrewrite>> TxnHandlers::KvPrewriteInDetai
     CountConflictAt(result.refusals[0].key);
   }
   if (storage.has_committed()) ++committed_transactions_;
-  if (storage.has_committed() && prewrite_view_ != nullptr)
-    leader_writes_.NoteNewTimestamp(leader, storage.commit_timestamp());
+  uint64_t newest = async ? async->new_timestamp() : 0;
+  if (storage.has_committed()) newest = storage.commit_timestamp();
+  if (newest != 0 && prewrite_view_ != nullptr) leader_writes_.NoteNewTimestamp(leader, newest);
   if (async && result.refusals.empty()) {
     TKV_CO_ASSIGN_OR_RETURN(result.min_commit_ts, async->MinCommitTimestamp());
   }
@@ -253,7 +255,11 @@ asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> TxnHandlers::KvCommitIn
     TKV_RETURN_IF_ERROR(SpareUnwrittenKeys(reader, writes));
     return writes;
   };
-  const Command command(command_runner_, request.context(), around);
+  SecondPhaseStorage storage(collected_, locks_.get(), commits_, request);
+  CommandRunner runner(storage, latches_);
+  const bool readers_wait =
+      async_extension_ != nullptr && request.keys_size() <= SecondPhaseStorage::kPendingKeysMax;
+  const Command command(readers_wait ? runner : command_runner_, request.context(), around);
   TKV_CO_ASSIGN_OR_RETURN(auto response, co_await HandleCommit(request, command));
   if (forbidding && !forbidding->lock.is_pessimistic()) {
     *response.mutable_error() = PassedByReaderError(forbidding->lock);

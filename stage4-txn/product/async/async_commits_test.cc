@@ -154,6 +154,36 @@ TEST_F(AsyncStoreTest, AKeyThatTheRustClientOnlyChecksGetsALock) {
   EXPECT_EQ(OwnState(kLate), "commit_version: 102");
 }
 
+TEST_F(AsyncStoreTest, AReaderWaitsForASecondPhaseInsteadOfMeetingItsLock) {
+  PutBoth();
+  using Moment = grading::ModelStorage::Moment;
+  storage_.SetPause([this](Moment moment, const kvrpcpb::Context&) {
+    return SleepFor(executor_, std::chrono::milliseconds(moment == Moment::kBeforeWrite ? 10 : 0));
+  });
+  const Reply commit = Start(TikvCommit, "keys: 'b' start_version: 10 commit_version: 102");
+  const Reply read = Start(TikvGet, "key: 'b' version: 102");
+  EXPECT_EQ(Read("b", "version: 101"), "not_found: true");
+  EXPECT_HAS(Read("a", "version: 102"), "locked");
+  EXPECT_EQ(*read, "waits");
+  Pass(10);
+  EXPECT_EQ(*commit, "");
+  EXPECT_EQ(*read, "value: \"v10\"");
+}
+
+TEST_F(AsyncStoreTest, OnlyANewTimestampLetsTheLeaderSaveSeeks) {
+  kvrpcpb::Context leader;
+  store_->set_prewrite_view([&](StorageReader&, const kvrpcpb::Context& context, uint64_t) {
+    leader = context;
+    return nullptr;
+  });
+  EXPECT_EQ(PutAsync("a"), "min_commit_ts: 101");
+  ASSERT_TRUE(store_->leader_writes().RegionOf(leader));
+  EXPECT_EQ(store_->leader_writes().RegionOf(leader)->since, 101);
+  storage_.ChangeLeaderTwice();
+  EXPECT_EQ(PutAsync("a"), "min_commit_ts: 101");
+  EXPECT_FALSE(store_->leader_writes().RegionOf(leader));
+}
+
 TEST_F(AsyncStoreTest, APessimisticLockIsNotPrewritten) {
   EXPECT_EQ(*Lock("ab", 10), "");
   EXPECT_EQ(PutLocked("a", 10, Concat(kGo, "use_async_commit: true secondaries: 'b'")),

@@ -68,6 +68,8 @@ class AsyncLockWriter final : public AsyncPrewrite {
     return FailedPrecondition("transaction ", start_, " has locks without async commit");
   }
 
+  uint64_t new_timestamp() const override { return new_timestamp_; }
+
  private:
   // `context` is a copy, because that of the caller is valid only until the first wait.
   asio::awaitable<absl::Status> WriteLocks(kvrpcpb::Context context, WriteSet writes) {
@@ -86,10 +88,12 @@ class AsyncLockWriter final : public AsyncPrewrite {
       has_ordinary_lock_ = true;
       co_return co_await storage_.Write(context, std::move(writes));
     }
+    pending.SetTimestamp(*timestamp);
     TKV_CO_ASSIGN_OR_RETURN(WriteSet async, WithAsyncLocks(writes, *timestamp));
     writes = {};
     TKV_CO_RETURN_IF_ERROR(co_await storage_.Write(context, std::move(async)));
     minimum_ = std::max(minimum_, *timestamp);
+    new_timestamp_ = *timestamp;
     ++writes_;
     co_return absl::OkStatus();
   }
@@ -123,6 +127,8 @@ class AsyncLockWriter final : public AsyncPrewrite {
         async.Put(ColumnFamily::kLock, modify.key, Encode(lock));
       }
     }
+    // The engine inserts several records of one column family faster than alternating ones.
+    std::ranges::stable_sort(async.mutable_modifies(), {}, &Modify::column_family);
     return async;
   }
 
@@ -136,6 +142,7 @@ class AsyncLockWriter final : public AsyncPrewrite {
   bool has_ordinary_lock_ = false;
   uint64_t minimum_ = 0;  // the largest min_commit_ts at the keys of the request
   uint64_t commit_ = 0;   // if one of them is committed
+  uint64_t new_timestamp_ = 0;
 };
 
 }  // namespace

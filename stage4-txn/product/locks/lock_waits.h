@@ -34,7 +34,7 @@
 #include "common/env/executor.h"
 #include "common/server/server.h"
 #include "proto/lockpb.pb.h"
-#include "stage4-txn/product/locks/burst_queue.h"
+#include "stage4-txn/txn/extras/burst_queue.h"
 
 namespace tinykv::txn {
 

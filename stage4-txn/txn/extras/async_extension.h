@@ -29,6 +29,8 @@ class AsyncPrewrite : public Storage {
   // Returns the min_commit_ts of the response. REQUIRES: the prewrite has succeeded at all keys.
   // Errors: kFailedPrecondition if it would be 0, and the client has no second phase.
   virtual absl::StatusOr<uint64_t> MinCommitTimestamp() const = 0;
+  // Returns the timestamp that this copy of the request has got for its locks, or else 0.
+  virtual uint64_t new_timestamp() const = 0;
 };
 
 class AsyncExtension {

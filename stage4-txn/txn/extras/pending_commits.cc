@@ -54,7 +54,7 @@ void PendingCommits::Raise(Commit& commit, uint64_t earliest) {
       (reader.timestamp < earliest ? passing : commit.waiting).push_back(std::move(reader));
     }
   }
-  for (Waiter& reader : passing) executor_.Post(std::move(reader.resume));
+  for (Waiter& reader : passing) readers_.Post(std::move(reader.resume));
 }
 
 void PendingCommits::End(Commit& commit) {
@@ -65,7 +65,7 @@ void PendingCommits::End(Commit& commit) {
     commit.has_ended = true;
     waiting = std::move(commit.waiting);
   }
-  for (Waiter& reader : waiting) executor_.Post(std::move(reader.resume));
+  for (Waiter& reader : waiting) readers_.Post(std::move(reader.resume));
 }
 
 }  // namespace tinykv::txn

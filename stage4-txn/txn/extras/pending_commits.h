@@ -1,7 +1,8 @@
 // PendingCommits knows which keys are being committed in one phase at the moment (one_phase.h).
 //
 // These keys have no locks, and their commit timestamp may be older than that of a new reader. So
-// each reader first waits for the commits of its keys, and then opens its StorageReader.
+// each reader first waits for the commits of its keys, and then opens its StorageReader. The
+// product also adds keys whose locks are being committed (second_phase.h).
 //
 // Thread-safety: safe.
 #pragma once
@@ -18,6 +19,7 @@
 #include "absl/functional/any_invocable.h"
 #include "common/base/mutex.h"
 #include "common/env/executor.h"
+#include "stage4-txn/txn/extras/burst_queue.h"
 
 namespace tinykv::txn {
 
@@ -26,13 +28,14 @@ class PendingCommits {
   class Entry;
 
   // Readers that had to wait continue on `executor`, which must outlive this object.
-  explicit PendingCommits(Executor& executor) : executor_(executor) {}
+  explicit PendingCommits(Executor& executor) : readers_(executor) {}
 
   PendingCommits(const PendingCommits&) = delete;
   PendingCommits& operator=(const PendingCommits&) = delete;
 
   // Adds the commit of a transaction that began at `start`. It ends when the result is destroyed.
-  // REQUIRES: the caller holds the latches of `keys`, and has no commit timestamp yet.
+  // REQUIRES: the caller holds the latches of `keys`. It has no commit timestamp yet, or the keys
+  // have locks.
   Entry Add(std::vector<std::string> keys, uint64_t start);
 
   // Waits for the commits of `key` that a reader at `timestamp` may have to see. Those that are
@@ -67,7 +70,7 @@ class PendingCommits {
   void Raise(Commit& commit, uint64_t earliest);
   void End(Commit& commit);
 
-  Executor& executor_;
+  BurstQueue readers_;
   Mutex mutex_;
   // A key has one commit at most, because of its latch.
   std::map<std::string, std::shared_ptr<Commit>> commits_ ABSL_GUARDED_BY(mutex_);
