@@ -7,6 +7,8 @@
 #include "common/client/product/async_commit.h"
 
 #include <algorithm>
+#include <atomic>
+#include <exception>
 #include <limits>
 #include <map>
 #include <optional>
@@ -19,6 +21,7 @@
 #include "common/base/status.h"
 #include "common/client/txn/transaction.h"
 #include "common/client/txn/txn_status.h"
+#include "common/env/coroutine.h"
 
 namespace tinykv {
 namespace {
@@ -138,7 +141,7 @@ class AsyncCommit final : public TimedCommit, public std::enable_shared_from_thi
     }
     shared_resolver_.Remember(start(), commit);
     if (commit == 0) co_return result;
-    services().background.Start(CommitKeys(shared_from_this(), locks_.AllKeys(), commit));
+    StartSecondPhase(commit);
     co_return commit;
   }
 
@@ -151,9 +154,7 @@ class AsyncCommit final : public TimedCommit, public std::enable_shared_from_thi
       if (rollback->start_version() == start()) rollback->set_has_failed(locks_.RuleOut());
     } else if (auto* const commit = std::get_if<kvrpcpb::CommitRequest>(&request)) {
       const uint64_t timestamp = commit->start_version() == start() ? locks_.CommitTimestamp() : 0;
-      if (timestamp != 0) {
-        return CommitLater(Keys(commit->keys().begin(), commit->keys().end()), timestamp);
-      }
+      if (timestamp != 0) return CommitLater(timestamp);
     }
     return TimedCommit::Send(std::move(keys), std::move(request));
   }
@@ -171,11 +172,24 @@ class AsyncCommit final : public TimedCommit, public std::enable_shared_from_thi
     co_return response;
   }
 
-  // The transaction is committed, so the commit of these keys cannot be refused.
-  asio::awaitable<absl::StatusOr<TxnResponse>> CommitLater(Keys keys, uint64_t commit) {
-    std::ranges::sort(keys);
-    services().background.Start(CommitKeys(shared_from_this(), std::move(keys), commit));
+  // The transaction is committed, so the commit of its keys cannot be refused.
+  asio::awaitable<absl::StatusOr<TxnResponse>> CommitLater(uint64_t commit) {
+    StartSecondPhase(commit);
     co_return kvrpcpb::CommitResponse();
+  }
+
+  void StartSecondPhase(uint64_t commit) {
+    if (!has_second_phase_.exchange(true)) StartCommitOf(locks_.AllKeys(), commit);
+  }
+
+  // The requests start on this thread. So those of all transactions that one answer has completed
+  // share a message, and they reach a store before the reads of the next transactions.
+  void StartCommitOf(Keys keys, uint64_t commit) {
+    for (Keys& group : GroupByRegion(std::move(keys))) {
+      auto running = std::make_unique<Background::Running>(services().background);
+      StartCoroutine(InlineExecutor(), CommitKeys(shared_from_this(), std::move(group), commit),
+                     [running = std::move(running)](std::exception_ptr, absl::Status) {});
+    }
   }
 
   // If this fails, other clients finish the work as soon as they need the keys.
@@ -188,21 +202,18 @@ class AsyncCommit final : public TimedCommit, public std::enable_shared_from_thi
     for (const std::string& key : keys) request.add_keys(key);
     RetrySchedule schedule = services.NewSchedule();
     while (true) {
-      std::vector<Keys> groups = self->GroupByRegion(keys);
-      if (groups.size() != 1) {
-        for (Keys& group : groups) {
-          services.background.Start(CommitKeys(self, std::move(group), commit));
-        }
-        co_return absl::OkStatus();
-      }
       const auto response = co_await self->Forward(KeySpan(keys), request, nullptr);
       if (response.ok()) co_return absl::OkStatus();
       TKV_CO_RETURN_IF_ERROR(co_await services.PauseAfter(response.status(), schedule));
+      if (self->GroupByRegion(keys).size() == 1) continue;
+      self->StartCommitOf(std::move(keys), commit);
+      co_return absl::OkStatus();
     }
   }
 
   LockResolver& shared_resolver_;
   AsyncLocks locks_;
+  std::atomic<bool> has_second_phase_ = false;
 };
 
 }  // namespace

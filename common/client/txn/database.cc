@@ -149,6 +149,7 @@ asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& tx
   absl::Status turn = retries.CheckTurn(*txn.writes());
   // The transaction that has the turn may be waiting for the locks of this one.
   if (!turn.ok() && txn.locks() == nullptr) co_return turn;
+  if (txn.locks() == nullptr && retries.WantsTurn()) co_await retries.TakeTurn();
   const Duration began = services_.clock.Now();
   auto commit = txn.writes()->empty() || txn.locks() != nullptr
                     ? Commit(txn)

@@ -20,6 +20,8 @@ constexpr Duration kPauseMax = std::chrono::milliseconds(10);
 // If many clients want the same key, their attempts would slow the store down, and each one would
 // fail because of the time that it has taken. So such pauses grow with the time of a commit.
 constexpr Duration kCrowdedPauseMax = std::chrono::seconds(3);
+// A turn needs a queue for each key, so a larger transaction takes one only after a conflict.
+constexpr size_t kEarlyTurnKeysMax = 256;
 
 }  // namespace
 
@@ -41,9 +43,7 @@ asio::awaitable<bool> Retries::Wait(absl::Status conflict) {
       co_await SleepFor(services_.executor, std::min(*pause, kPauseMax));
     }
   } else {
-    turn_.reset();
-    Turns::Turn turn = co_await services_.turns.Wait(keys_);
-    turn_.emplace(std::move(turn));
+    co_await TakeTurn();
   }
   co_return schedule_.Remaining(services_.clock.Now()) > Duration::zero();
 }
@@ -54,6 +54,18 @@ absl::Status Retries::CheckTurn(const WriteBuffer& writes) {
   if (turn_ || reservation() != nullptr) return absl::OkStatus();
   const std::optional<std::string> key = services_.turns.FindTaken(writes);
   return key ? Conflict(*key, "other transactions wait for the key") : absl::OkStatus();
+}
+
+bool Retries::WantsTurn() const {
+  if (services_.locking == nullptr || turn_ || reservation() != nullptr) return false;
+  if (keys_.size() < 2 || keys_.size() > kEarlyTurnKeysMax) return false;
+  return services_.cluster.GroupByRegion({keys_.front(), keys_.back()}).size() > 1;
+}
+
+asio::awaitable<void> Retries::TakeTurn() {
+  turn_.reset();
+  Turns::Turn turn = co_await services_.turns.Wait(keys_);
+  turn_.emplace(std::move(turn));
 }
 
 Duration Retries::EndOfCommit() const {

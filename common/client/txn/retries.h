@@ -31,6 +31,13 @@ class Retries {
   // has failed before is not overtaken again and again.
   absl::Status CheckTurn(const WriteBuffer& writes);
 
+  // Returns whether the commit that CheckTurn() has allowed should take a turn first. This is so in
+  // the product if its keys are in several regions. A rival would lock its keys in some of them,
+  // and then have to roll them back. With the turn, it has its conflict before any request.
+  bool WantsTurn() const;
+  // Waits for the turn for the keys of the last CheckTurn(), and gives up any earlier turn.
+  asio::awaitable<void> TakeTurn();
+
   // Returns the deadline of a commit that starts now. It is that of all attempts together, but at
   // least a quarter of the usual time. After a body that has used up all time, it is the usual one.
   Duration EndOfCommit() const;

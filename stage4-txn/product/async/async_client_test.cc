@@ -54,6 +54,28 @@ TEST_F(AsyncClientTest, TheCommitDoesNotWaitForTheSecondPhase) {
   EXPECT_EQ(Read("a", "version: 103"), "value: \"new\"");
 }
 
+TEST_F(AsyncClientTest, RivalsOfOneClientLeaveNothingToRollBack) {
+  int prewrites = 0;
+  fault_ = [&](const std::string&, const TxnRequest& request) {
+    prewrites += std::holds_alternative<kvrpcpb::PrewriteRequest>(request) ? 1 : 0;
+    EXPECT_FALSE(std::holds_alternative<kvrpcpb::BatchRollbackRequest>(request));
+    return Fault::kNone;
+  };
+  const auto write = [this](std::string own) {
+    return database_.Run([own](Transaction& txn) -> asio::awaitable<absl::Status> {
+      txn.Put("a", own);
+      txn.Put(own, own);
+      co_return absl::OkStatus();
+    });
+  };
+  const auto first = sim::Spawn(executor_, write("b"));
+  const auto second = sim::Spawn(executor_, write("c"));
+  Pass(500);
+  fault_ = nullptr;
+  EXPECT_EQ(Get("a"), first->Take().value() > second->Take().value() ? "b" : "c");
+  EXPECT_EQ(prewrites, 4);
+}
+
 TEST_F(AsyncClientTest, ALoneReadNeedsATimestampOnlyAtALock) {
   EXPECT_EQ(Finish(database_.Get("a")).value(), std::nullopt);
   Disturb<kvrpcpb::CommitRequest>("", Fault::kLosesRequest);
