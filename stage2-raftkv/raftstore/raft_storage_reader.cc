@@ -126,7 +126,10 @@ std::unique_ptr<StorageReader> RaftStorage::ReadUnderLease(
   if (view == nullptr || !view->HoldsLease(clock_.Now())) return nullptr;
   // If the request does not match `view`, return null. Then the store's actor checks the request.
   if (header.has_peer() && header.peer().id() != view->peer.id()) return nullptr;
-  if (header.term() > 0 && header.term() != view->term) return nullptr;
+  // Like the actor, accept the previous term. A scheduler keeps sending it after a re-election.
+  if (header.term() > 0 && header.term() != view->term && header.term() + 1 != view->term) {
+    return nullptr;
+  }
   if (!raftstore::CheckVersion(header, view->description).ok()) return nullptr;
   // Check the lease again after taking the snapshot. If it still holds, the snapshot is current.
   auto snapshot = kv_.NewSnapshot();

@@ -127,6 +127,25 @@ TEST_F(RaftStorageTest, AReaderKeepsItsRegion) {
   EXPECT_TRUE(before->Covers("z").ok());
 }
 
+TEST_F(RaftStorageTest, TheLeaseAlsoServesAReaderOfThePreviousTerm) {
+  const auto view = std::const_pointer_cast<raftstore::RegionView>(store_->views().Find(1));
+  const auto needs_actor = [&](raft::Term term) {
+    view->SetLease(Duration::max());
+    kvrpcpb::Context context;
+    context.set_term(term);
+    bool has_ended = false;
+    StartCoroutine(InlineExecutor(), storage_->Reader(context),
+                   [&](const std::exception_ptr&, const auto&) { has_ended = true; });
+    const bool has_waited = !has_ended;
+    actor_.RunFor(std::chrono::seconds(1));
+    return has_waited;
+  };
+  EXPECT_FALSE(needs_actor(view->term));
+  EXPECT_FALSE(needs_actor(view->term - 1));
+  EXPECT_TRUE(needs_actor(view->term - 2));
+  EXPECT_TRUE(needs_actor(view->term + 1));
+}
+
 TEST_F(RaftStorageTest, ARequestThatNamesARegionNeedsItsEpoch) {
   kvrpcpb::Context context;
   context.set_region_id(1);
