@@ -141,6 +141,7 @@ CLI::App* AddTimestamps(CLI::App& app, tinykv::bench::TimestampBenchOptions& opt
   tso->add_option("--json", options.json_file, "also write the rows to this file, as JSON");
   // `./tinykv bench tso` passes these flags. The help does not show them.
   tso->add_option("--address", options.address)->group("");
+  tso->add_option("--pids", options.pids)->delimiter(',')->group("");
   tso->add_flag("--check", options.only_check)->group("");
   return tso;
 }

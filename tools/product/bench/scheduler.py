@@ -19,13 +19,14 @@ def measure_timestamps(
     """Starts a scheduler and passes a command line of tinykv-bench to `call`. Returns its result."""
     with contextlib.ExitStack() as stack:
         scheduler = start_tinykv(programs.server, temporary_folder(state, stack), stack)
-        return call([programs.bench, "tso", *words, "--address", str(scheduler.address)])
+        flags = ["--address", str(scheduler.address), "--pids", ",".join(map(str, scheduler.pids))]
+        return call([programs.bench, "tso", *words, *flags])
 
 
 def measure_reports(
     state: Path, programs: Programs, words: Sequence[str], call: Callable[[list], int]
 ) -> int:
-    """Does the same, and also passes the process ids of all members."""
+    """Does the same for the benchmark of the reports of regions."""
     with contextlib.ExitStack() as stack:
         scheduler = start_tinykv(programs.server, temporary_folder(state, stack), stack)
         flags = ["--address", str(scheduler.address), "--pids", ",".join(map(str, scheduler.pids))]

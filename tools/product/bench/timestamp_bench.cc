@@ -3,6 +3,7 @@
 #include <grpcpp/create_channel.h>
 #include <grpcpp/support/client_callback.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <future>
 #include <memory>
@@ -13,6 +14,7 @@
 #include "common/base/strings.h"
 #include "proto/schedulerpb.grpc.pb.h"
 #include "tools/product/bench/load.h"
+#include "tools/product/bench/process_usage.h"
 #include "tools/product/bench/report.h"
 #include "tools/product/bench/series.h"
 
@@ -25,8 +27,8 @@ struct TimestampWorkload {
   uint32_t count;  // timestamps for each request
 };
 
-constexpr TimestampWorkload kTimestampWorkloads[] = {{"1-at-a-time", 1, 1},
-                                                     {"100-at-a-time", 8, 100}};
+constexpr TimestampWorkload kTimestampWorkloads[] = {
+    {"1-at-a-time", 1, 1}, {"32-clients", 32, 1}, {"100-at-a-time", 8, 100}};
 
 // TimestampClient is one client with its own connection and stream.
 //
@@ -76,7 +78,8 @@ class TimestampClient final
   std::promise<void> ended_;
 };
 
-Row Measure(const TimestampWorkload& workload, const TimestampBenchOptions& options) {
+absl::StatusOr<Row> Measure(const TimestampWorkload& workload,
+                            const TimestampBenchOptions& options) {
   std::vector<std::unique_ptr<TimestampClient>> clients;
   for (uint32_t i = 0; i < workload.clients; ++i) {
     clients.push_back(std::make_unique<TimestampClient>(options.address, i, workload.count));
@@ -87,16 +90,23 @@ Row Measure(const TimestampWorkload& workload, const TimestampBenchOptions& opti
   row.subject = "tinykv";
   row.in_flight = workload.clients;
   Series series(std::move(row));
+  double cpu_seconds = 0;
   // Round 0 is a warm-up and does not count.
   for (uint32_t round = 0; round <= options.rounds; ++round) {
+    TKV_ASSIGN_OR_RETURN(const ProcessUsage before, UsageOf(options.pids));
     const LoadResult result =
         RunLoad({.in_flight = workload.clients,
                  .duration = std::chrono::seconds(options.seconds_per_workload)},
                 SystemClock(), ask);
-    if (round > 0) series.Add(result);
+    TKV_ASSIGN_OR_RETURN(const ProcessUsage after, UsageOf(options.pids));
+    if (round == 0) continue;
+    series.Add(result);
+    cpu_seconds += (after - before).cpu_seconds;
   }
   Row finished = series.Finish();
   finished.more.emplace_back("timestamps_per_second", finished.ops_per_second * workload.count);
+  const auto requests = static_cast<double>(std::max<uint64_t>(finished.operations, 1));
+  finished.more.emplace_back("cpu_us_per_request", 1e6 * cpu_seconds / requests);
   return finished;
 }
 
@@ -114,7 +124,8 @@ absl::Status RunTimestampBench(const TimestampBenchOptions& options) {
   std::vector<Row> rows;
   uint64_t errors = 0;
   for (const TimestampWorkload& workload : kTimestampWorkloads) {
-    rows.push_back(Measure(workload, options));
+    TKV_ASSIGN_OR_RETURN(Row row, Measure(workload, options));
+    rows.push_back(std::move(row));
     errors += rows.back().errors;
   }
   TKV_RETURN_IF_ERROR(Publish(rows, options.json_file));

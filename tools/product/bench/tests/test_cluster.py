@@ -162,6 +162,7 @@ class MeasureTest(ScratchTest):
         [words] = self.calls
         self.assertEqual(words[1:3], ["tso", "--address"])
         self.assertRegex(words[3], r"^127\.0\.0\.1:\d+$")
+        self.assertEqual((words[4], len(set(words[5].split(",")))), ("--pids", 3))
         self.assert_nothing_left()
 
     def test_reports_go_to_the_leader_and_all_members_are_measured(self) -> None:
