@@ -68,6 +68,26 @@ def test_paging_shows_each_lasting_key_once_and_stays_in_its_prefix(db):
     assert page.page_of(db.snapshot(), pack("b"), pack("a"), 1)[0] == [(pack("b", -1), b"")]
 
 
+def test_the_keys_of_a_customer_are_neighbours(db):
+    orders = [("bo", 1, 5), ("ann", 1, 7), ("bo", 2, 3)]
+    assert [db.run(page.place_order, *order) for order in orders] == [-5, -7, -8]
+    owners = [unpack(key)[1] for key, _ in db.snapshot().scan(prefix=pack("customer"))]
+    assert owners == ["ann"] * 2 + ["bo"] * 3
+
+
+def test_events_use_all_buckets_and_come_back_in_order(db):
+    db.run(lambda txn: [page.add_event(txn, n, str(n)) for n in range(100)])
+    buckets = {unpack(key)[1] for key, _ in db.snapshot().scan(prefix=pack("event"))}
+    assert buckets == set(range(page.BUCKETS))
+    assert list(page.events_from(db.snapshot(), 40)) == [(n, b"%d" % n) for n in range(40, 100)]
+
+
+def test_the_parts_of_a_sum_lose_no_visit(db):
+    with ThreadPoolExecutor(CLIENTS) as pool:
+        list(pool.map(lambda name: db.run(page.count_visit, name), ["home"] * 40 + ["help"]))
+    assert [page.visits_of(db.snapshot(), name) for name in ("home", "help", "none")] == [40, 1, 0]
+
+
 class Clients:
     """In each round, all clients begin each recipe together, and record its results."""
 
