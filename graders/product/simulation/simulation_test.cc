@@ -190,10 +190,21 @@ Coverage RunSeeds(Plan (*draw)(uint64_t seed), uint64_t usual) {
   return coverage;
 }
 
-void ExpectToPass(const Plan& plan) {
+Coverage ExpectToPass(const Plan& plan) {
   const Child child(plan);
   waitpid(child.pid(), nullptr, 0);
   EXPECT_TRUE(child.outcome().has_passed) << child.Report(kShownLogBytes);
+  return child.outcome().coverage;
+}
+
+// Some methods are so rare that ten seeds may miss them. So further seeds run while one is missing.
+std::vector<std::string> FindUncalledMethods(Coverage coverage, uint64_t last_seed) {
+  constexpr uint64_t kMoreSeedsMax = 30;
+  for (uint64_t more = 1; more <= kMoreSeedsMax; ++more) {
+    if (WithoutExcused(coverage.MissingMethods()).empty()) break;
+    coverage.Add(ExpectToPass(Plan::Draw(last_seed + more)));
+  }
+  return WithoutExcused(coverage.MissingMethods());
 }
 
 TEST(Simulation, TheProductReachesItsGoalsUnderFaults) {
@@ -206,7 +217,9 @@ TEST(Simulation, TheProductReachesItsGoalsUnderFaults) {
   if (seeds > 1) std::cout << coverage.Table();
   if (HasFailure()) return;
   const std::vector<std::string> none;
-  EXPECT_EQ(seeds >= kUsualSeeds ? WithoutExcused(coverage.MissingMethods()) : none, none)
+  EXPECT_EQ(
+      seeds >= kUsualSeeds ? FindUncalledMethods(coverage, grading::TestSeeds(kUsualSeeds)) : none,
+      none)
       << "No client has called these methods with success. Add calls, or reasons to methods.cc.";
   EXPECT_EQ(seeds >= kSeedsForFeatures ? coverage.MissingFeatures() : none, none);
   EXPECT_EQ(seeds >= kSeedsForPairs ? coverage.MissingPairs() : none, none);
