@@ -2,6 +2,10 @@
 //
 // A write waits for Raft and the disk. It has a place from its start to its end.
 //
+// The first lock of a transaction is cheap, but leads to a write that cannot wait. So it books
+// the place for this write. Otherwise, a server would grant more locks than it can commit, and
+// their heartbeats would slow it down further.
+//
 // A read needs only a processor, and runs on the thread of gRPC that has received it. If there are
 // too many, they wait inside gRPC, where we cannot see them, and Raft's messages wait behind them.
 // But gRPC reports through the same queue that it has sent a response. So a read has a place from
@@ -27,11 +31,13 @@ namespace {
 
 using google::protobuf::Message;
 using std::chrono::milliseconds;
+using Place = AdmissionQueue::Place;
 using Verdict = AdmissionQueue::Verdict;
 
-// A write passes gRPC's queue about five times, in its leader and in the followers.
 constexpr Duration kReadTarget = milliseconds(50);
-constexpr Duration kWriteTarget = milliseconds(250);
+// A write passes gRPC's queue several times, in its leader and in the followers. But a lock and its
+// write together must end well before the first heartbeat, which is sent after a second.
+constexpr Duration kWriteTarget = milliseconds(150);
 constexpr Limit<uint64_t> kFirstLimit = {"requests that a server first admits", 256};
 // The libraries of version 1.1.0 repeat a request after 1.67 s.
 constexpr Duration kAdmissionWaitMax = milliseconds(1000);
@@ -70,17 +76,21 @@ class TwoQueues final : public Admission {
     static thread_local uint32_t requests = 0;
     if (++requests % kRequestsPerLook == 0 && kind != RequestKind::kLock)
       queue.NoteWait(milliseconds(ContextIn(request).queued_ms()));
-    // A write must wait in any case, because it would delay the others in Raft's queue.
-    if (!queue.HasRoom() && (kind == RequestKind::kWrite || !HoldsUpOthers(request))) return false;
-    if (kind == RequestKind::kWrite) queue.TakePlace();
+    // A transaction that waits with its locks sends heartbeats, which cost more than its write.
+    if (!queue.HasRoom() && !HoldsUpOthers(request)) return false;
+    if (kind == RequestKind::kWrite && !(HoldsUpOthers(request) && queue.UseBooking()))
+      queue.TakePlace();
+    if (kind == RequestKind::kLock && HoldsUpOthers(request)) return true;
+    if (kind == RequestKind::kLock) queue.Book();
     Begin(ticket);
     return true;
   }
 
   void Wait(const Message& request, const grpc::CallbackServerContext& caller, Ticket& ticket,
             absl::AnyInvocable<void(absl::Status)> done) override {
-    AdmissionQueue::Waiter waiter = {.connection = caller.peer(),
-                                     .takes_place = Is(ticket, RequestKind::kWrite)};
+    AdmissionQueue::Waiter waiter = {.connection = caller.peer()};
+    if (Is(ticket, RequestKind::kWrite)) waiter.place = Place::kOwn;
+    if (Is(ticket, RequestKind::kLock)) waiter.place = Place::kBooked;
     // A refusal would cost as much as a timestamp, and a stream has only one request at a time.
     if (!Is(ticket, RequestKind::kTimestamp)) {
       const Duration timeout = milliseconds(ContextIn(request).timeout_ms());
@@ -89,12 +99,8 @@ class TwoQueues final : public Admission {
           waiter.backs_off ? std::min(kAdmissionWaitMax, timeout / 2) : kAdmissionWaitMax;
       // The rest of the gate is for urgent requests.
       waiter.is_queue_full = gate_.running() > gate_.requests_max() / 8 * 7;
-      if (HoldsUpOthers(request)) {
-        waiter.backs_off = false;  // It keeps the lowest number.
-      } else {
-        MutexLock lock(mutex_);
-        waiter.number = order_.NumberOf(request);
-      }
+      MutexLock lock(mutex_);
+      waiter.number = order_.NumberOf(request);
     }
     waiter.done = [this, &caller, &ticket, done = std::move(done)](Verdict verdict) mutable {
       if (caller.IsCancelled()) {
@@ -120,12 +126,12 @@ class TwoQueues final : public Admission {
     return ticket.kind == static_cast<int>(kind);
   }
 
-  // A lock leads to a write, so it waits with them. Like a read, it has a place only at its end.
   AdmissionQueue& QueueOf(const Ticket& ticket) {
     return Is(ticket, RequestKind::kWrite) || Is(ticket, RequestKind::kLock) ? writes_ : reads_;
   }
 
   void Begin(Ticket& ticket) {
+    if (Is(ticket, RequestKind::kLock)) return TickLater();  // The queue ends its booking.
     ticket.owner = this;
     ticket.has_place = Is(ticket, RequestKind::kWrite);
     if (ticket.has_place) ticket.since = clock_.Now();
@@ -133,8 +139,8 @@ class TwoQueues final : public Admission {
 
   void NoteAnswer(Ticket& ticket, bool has_succeeded) override {
     AdmissionQueue& queue = QueueOf(ticket);
-    // Locks, and writes that fail, have usually not passed Raft.
-    ticket.is_timed = &queue == &reads_ || (has_succeeded && Is(ticket, RequestKind::kWrite));
+    // Writes that fail have usually not passed Raft.
+    ticket.is_timed = &queue == &reads_ || has_succeeded;
     if (std::exchange(ticket.has_place, true)) return;
     queue.TakePlace();
     ticket.since = clock_.Now();

@@ -16,6 +16,8 @@ constexpr double kLimitMin = 8;
 constexpr uint64_t kUntriedLimit = 64;
 // Some requests get no place, or get it only when they are answered. So one end starts two.
 constexpr uint64_t kStartsPerEnd = 2;
+// An answer and the next request take about the target time each, if the server is overloaded.
+constexpr int kTargetsPerBooking = 2;
 constexpr Duration kStallTime = seconds(1);
 // All clients are back this long after an overload.
 constexpr Duration kBackoffMax = seconds(5);
@@ -33,9 +35,34 @@ double Ratio(Duration a, Duration b) {
 }  // namespace
 
 AdmissionQueue::AdmissionQueue(const Options& options, const Clock& clock)
-    : options_(options), clock_(clock), succeeded_at_(clock.Now()) {
+    : options_(options), clock_(clock), progress_at_(clock.Now()) {
   MutexLock lock(mutex_);
   SetLimit(static_cast<double>(options.first_limit));
+}
+
+void AdmissionQueue::TakePlace() {
+  if (running_++ == 0) progress_at_.store(clock_.Now(), std::memory_order_relaxed);
+}
+
+void AdmissionQueue::Book() {
+  MutexLock lock(mutex_);
+  TakePlace();
+  bookings_.push_back(clock_.Now());
+}
+
+bool AdmissionQueue::UseBooking() {
+  MutexLock lock(mutex_);
+  if (bookings_.empty()) return false;
+  bookings_.pop_front();
+  return true;
+}
+
+void AdmissionQueue::EndOldBookings(Duration now) {
+  const Duration oldest = now - kTargetsPerBooking * options_.target;
+  for (; !bookings_.empty() && bookings_.front() <= oldest; bookings_.pop_front()) {
+    // If all places are only booked, no request measures the load, and so there is none.
+    if (running_-- == bookings_.size() && waiting_ > 0) SetLimit(exact_limit_ + 1);
+  }
 }
 
 void AdmissionQueue::Leave(std::optional<Duration> began) {
@@ -44,7 +71,7 @@ void AdmissionQueue::Leave(std::optional<Duration> began) {
   const bool is_limit_used = 2 * running >= limit;
   if (began) {
     const Duration now = clock_.Now();
-    succeeded_at_.store(now, std::memory_order_relaxed);
+    progress_at_.store(now, std::memory_order_relaxed);
     if (is_limit_used || now - *began > options_.target) {
       MutexLock lock(mutex_);
       Adjust(now - *began, is_limit_used);
@@ -133,11 +160,12 @@ void AdmissionQueue::Start(uint64_t count) {
       flow_of_[flow->second.connection] = flow;
       next = Remove(flow, flow->second.waiters.begin());
       ++started_;
-      if (next.takes_place) ++running_;
+      if (next.place != Place::kNone) TakePlace();
+      if (next.place == Place::kBooked) bookings_.push_back(clock_.Now());
     }
     if (next.done(Verdict::kStart)) {
       --count;
-    } else if (next.takes_place) {
+    } else if (next.place == Place::kOwn || (next.place == Place::kBooked && UseBooking())) {
       --running_;
     }
   }
@@ -156,7 +184,7 @@ void AdmissionQueue::Refuse(Waiter waiter) {
 }
 
 bool AdmissionQueue::IsStalled(Duration now) const {
-  return now - succeeded_at_.load(std::memory_order_relaxed) > kStallTime;
+  return now - progress_at_.load(std::memory_order_relaxed) > kStallTime;
 }
 
 bool AdmissionQueue::Tick() {
@@ -175,6 +203,7 @@ bool AdmissionQueue::Tick() {
         if (wait >= waiter->second.wait_max) late.push_back(Remove(flow, waiter));
       }
     }
+    EndOldBookings(now);
     // The running requests may wait for one region that has no majority. Others must get a chance.
     if (IsStalled(now) && longest > kLongWait && now - widened_at_ > kStallTime) {
       widened_at_ = now;
@@ -189,7 +218,8 @@ bool AdmissionQueue::Tick() {
   for (Waiter& waiter : late) Refuse(std::move(waiter));
   const uint64_t limit = limit_;
   Start(limit - std::min<uint64_t>(running_, limit));
-  return waiting_ > 0;
+  MutexLock lock(mutex_);
+  return waiting_ > 0 || !bookings_.empty();
 }
 
 void AdmissionQueue::NoteWait(Duration wait) {

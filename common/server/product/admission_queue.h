@@ -14,6 +14,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -42,6 +43,13 @@ class AdmissionQueue {
     kStalled,     // None has succeeded for a while, so the caller should try another server.
   };
 
+  // Place says how a request counts as running from its start.
+  enum class Place {
+    kNone,
+    kOwn,     // until Leave()
+    kBooked,  // until UseBooking(), but at most for twice the target time
+  };
+
   struct Waiter {
     std::string connection = {};
     uint64_t number = 0;
@@ -50,7 +58,7 @@ class AdmissionQueue {
     bool backs_off = false;
     // If this is set, a request may join only in place of one from a greedier connection.
     bool is_queue_full = false;
-    bool takes_place = false;  // The request counts as running from its start.
+    Place place = Place::kNone;
     // It runs once, without a lock. It returns false if it has not started the request.
     absl::AnyInvocable<bool(Verdict)> done = nullptr;
     Duration arrival = {};  // The queue sets this.
@@ -69,13 +77,17 @@ class AdmissionQueue {
   // Returns whether a new request may start without Wait().
   bool HasRoom() const { return waiting_ == 0 && running_ < limit_; }
   // Counts a request as running, even above the limit.
-  void TakePlace() { ++running_; }
+  void TakePlace();
+  // Keeps a place for a later request. Call Tick() afterwards, as if a request were waiting.
+  void Book();
+  // Turns a booked place into that of a running request. Returns false if there is none.
+  bool UseBooking();
   // Ends a request that has a place, and starts waiting ones. If the request has succeeded, `began`
   // is the time from which its latency counts.
   void Leave(std::optional<Duration> began);
 
   void Wait(Waiter waiter);
-  // Refuses the requests that have waited for too long. Returns whether some are still waiting.
+  // Refuses the requests that have waited for too long. Returns whether another tick is needed.
   bool Tick();
 
   // Returns how long the queue needs for all requests that it has refused. If their clients pause
@@ -104,6 +116,7 @@ class AdmissionQueue {
   // Starts up to `count` requests, as far as the limit allows.
   void Start(uint64_t count);
   void Refuse(Waiter waiter);
+  void EndOldBookings(Duration now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool IsStalled(Duration now) const;
 
   const Options options_;
@@ -112,7 +125,7 @@ class AdmissionQueue {
   std::atomic<uint64_t> waiting_ = 0;  // These two change only under mutex_.
   std::atomic<uint64_t> limit_ = 0;
   std::atomic<uint64_t> refusals_ = 0;
-  std::atomic<Duration> succeeded_at_;
+  std::atomic<Duration> progress_at_;  // the last success, or the end of the last idle time
   std::atomic<Duration> longest_wait_ = Duration(0);
   std::atomic<Duration> returns_end_ = Duration(0);  // This changes only under mutex_.
 
@@ -120,6 +133,7 @@ class AdmissionQueue {
   double exact_limit_ ABSL_GUARDED_BY(mutex_) = 0;
   // Requests take this long without a queue, for example because the followers are far away.
   Duration unavoidable_ ABSL_GUARDED_BY(mutex_) = {};
+  std::deque<Duration> bookings_ ABSL_GUARDED_BY(mutex_);  // They count in running_, too.
   // The first flow has the next turn, and none is empty. A new flow has the number of its request.
   // After a turn, it gets the highest number so far.
   Flows flows_ ABSL_GUARDED_BY(mutex_);

@@ -15,6 +15,7 @@ namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
+using Place = AdmissionQueue::Place;
 
 class AdmissionQueueTest : public testing::Test {
  protected:
@@ -27,7 +28,7 @@ class AdmissionQueueTest : public testing::Test {
   // Lets a request wait. Its name begins with that of its connection.
   void Wait(const std::string& name, AdmissionQueue::Waiter waiter = {}) {
     waiter.connection = name.substr(0, 1);
-    waiter.takes_place = true;
+    if (waiter.place == Place::kNone) waiter.place = Place::kOwn;
     waiter.done = [this, name](AdmissionQueue::Verdict verdict) {
       if (name.ends_with("gone")) return false;
       const char* refusal =
@@ -143,6 +144,30 @@ TEST_F(AdmissionQueueTest, OnlyALastingQueueIsAnOverload) {
   EXPECT_GE(queue_.figures().overload_wait, milliseconds(400));
   clock_.Advance(seconds(4));
   EXPECT_EQ(queue_.figures().overload_wait, Duration(0));
+}
+
+TEST_F(AdmissionQueueTest, ABookedPlaceStaysTakenUntilItsRequestHasEnded) {
+  while (queue_.HasRoom()) queue_.Book();
+  Wait("a");
+  EXPECT_TRUE(queue_.UseBooking());
+  EXPECT_TRUE(ends_.empty());
+  queue_.Leave(std::nullopt);
+  EXPECT_EQ(ends_, std::vector<std::string>{"a"});
+}
+
+TEST_F(AdmissionQueueTest, BookingsThatAreNeverUsedEndAndRaiseTheLimit) {
+  while (queue_.HasRoom()) queue_.Book();
+  for (uint64_t i = 0; i < 3 * kLimit; ++i) Wait("a", {.place = Place::kBooked});
+  clock_.Advance(milliseconds(200));
+  EXPECT_TRUE(queue_.Tick());
+  EXPECT_EQ(ends_.size(), 2 * kLimit);
+}
+
+TEST_F(AdmissionQueueTest, IdleTimeIsNoStall) {
+  clock_.Advance(seconds(5));
+  Fill();
+  Wait("a", {.is_queue_full = true});
+  EXPECT_EQ(ends_, std::vector<std::string>{"a overloaded"});
 }
 
 TEST_F(AdmissionQueueTest, AStalledServerSendsClientsAwayButTriesFurtherRequests) {
