@@ -74,9 +74,14 @@ class Connection {
   // Requests of transactions need `keys`. If these no longer belong to one region, the result is a
   // region error, and the caller should use GroupByRegion() again. The call ends at the time
   // `until` at the latest. If no time is left, `done` runs before Start() returns.
+  // Unless `sent_at` is null, the call stores there when it has sent the first attempt that may
+  // have an effect. This is Duration::max() while there is none.
   template <typename Request, typename Response>
   void Start(Method<Request, Response> method, Request request, Done<Response> done,
-             EncodedKeys keys = {}, std::optional<Duration> until = std::nullopt);
+             EncodedKeys keys = {}, std::optional<Duration> until = std::nullopt,
+             std::atomic<Duration>* sent_at = nullptr);
+
+  Shortcuts& shortcuts() { return *shortcuts_; }
 
   // Same as ClusterRoutes::GroupByRegion().
   std::vector<std::vector<std::string>> GroupByRegion(std::vector<std::string> keys) {
@@ -117,18 +122,21 @@ template <typename Request, typename Response>
 class Connection::Operation {
  public:
   Operation(Connection& connection, Method<Request, Response> method, Request request,
-            Done<Response> done, EncodedKeys keys, std::optional<Duration> until)
+            Done<Response> done, EncodedKeys keys, std::optional<Duration> until,
+            std::atomic<Duration>* sent_at)
       : connection_(connection),
         method_(method),
         request_(std::move(request)),
         keys_(std::move(keys)),
         done_(std::move(done)),
+        sent_at_(sent_at),
         begin_(connection.Now()),
         schedule_(connection.options_, connection.options_.seed + connection.calls_.fetch_add(1),
                   begin_, until) {}
 
   static void Start(std::unique_ptr<Operation> operation) {
     Operation& started = *operation.release();
+    started.Publish(Duration::max());
     started.Begin(started.begin_);
   }
 
@@ -178,6 +186,10 @@ class Connection::Operation {
 
   void EndUnusedTurn() { connection_.shortcuts_->EndTurn(turn_, absl::CancelledError()); }
 
+  void Publish(Duration sent_at) {
+    if (sent_at_ != nullptr && !has_open_attempt_) *sent_at_ = sent_at;
+  }
+
   void Send(const Aim& aim, Duration now) {
     constexpr std::chrono::milliseconds kUnit(1);
     if constexpr (requires { request_.mutable_context(); }) {
@@ -191,10 +203,12 @@ class Connection::Operation {
     }
     if constexpr (requires { request_.lock_ttl(); }) {
       // The time for which the request has waited must not shorten the life of its locks.
-      const uint64_t waited_ms = (now - std::exchange(sent_at_, now)) / kUnit;
+      const uint64_t waited_ms = (now - std::exchange(ttl_from_, now)) / kUnit;
+      // The sum overflows if the caller has chosen the largest ttl.
       if (request_.lock_ttl() != 0)
         request_.set_lock_ttl(std::max(request_.lock_ttl(), request_.lock_ttl() + waited_ms));
     }
+    Publish(now);
     response_.Clear();
     const auto on_answer = [this](const grpc::Status& status) { OnAnswer(status); };
     if (timeout_ > kUnwatchedTimeoutMax) {
@@ -224,6 +238,7 @@ class Connection::Operation {
     if (turn_.store != nullptr) connection_.shortcuts_->EndTurn(turn_, error);
     if (!error.ok()) {
       has_open_attempt_ = has_open_attempt_ || MayHaveArrived(error);
+      Publish(Duration::max());
       const auto go_on = [this, &asked, error, step](bool has_left) {
         if (!has_left) return OnError(asked, error, step);
         OnError(asked, Unavailable(MessageOf(error)), Step{.haste = Haste::kAtOnce});
@@ -291,8 +306,9 @@ class Connection::Operation {
   Request request_;
   EncodedKeys keys_;  // empty if the request does not belong to a transaction
   Done<Response> done_;
+  std::atomic<Duration>* const sent_at_;  // null for most calls
   const Duration begin_;
-  Duration sent_at_ = begin_;
+  Duration ttl_from_ = begin_;  // the time for which the lock_ttl of the request is right
   RetrySchedule schedule_;
   Shortcuts::Turn turn_;
   std::optional<Place> place_;     // where this attempt goes; empty if this is unknown
@@ -306,9 +322,10 @@ class Connection::Operation {
 
 template <typename Request, typename Response>
 void Connection::Start(Method<Request, Response> method, Request request, Done<Response> done,
-                       EncodedKeys keys, std::optional<Duration> until) {
+                       EncodedKeys keys, std::optional<Duration> until,
+                       std::atomic<Duration>* sent_at) {
   Operation<Request, Response>::Start(std::make_unique<Operation<Request, Response>>(
-      *this, method, std::move(request), std::move(done), std::move(keys), until));
+      *this, method, std::move(request), std::move(done), std::move(keys), until, sent_at));
 }
 
 template <typename Request, typename Response>

@@ -15,6 +15,7 @@
 #include <grpcpp/support/status.h>
 
 #include "common/client/cluster_routes.h"
+#include "common/env/executor.h"
 
 namespace tinykv {
 
@@ -49,6 +50,11 @@ class Shortcuts {
   }
   // Ends a turn with the result of its attempt. Other requests may go on in this call.
   virtual void EndTurn(Turn&, const absl::Status& /*result*/) {}
+
+  // Returns whether so many requests wait for their turns that a new transaction should wait before
+  // it takes its snapshot, which would only grow old. AwaitRoom() then calls `done`, on any thread.
+  virtual bool IsBackedUp() const { return false; }
+  virtual void AwaitRoom(Duration /*wait_max*/, Task done) { done(); }
 
   // Sends a call together with others. Returns false if it needs an rpc of its own.
   virtual bool Send(const StoreRoute&, Call) { return false; }

@@ -82,6 +82,12 @@ class AllShortcuts final : public Shortcuts {
 
   void EndTurn(Turn& turn, const absl::Status& result) override { throttle_.EndTurn(turn, result); }
 
+  bool IsBackedUp() const override { return throttle_.IsBackedUp(); }
+
+  void AwaitRoom(Duration wait_max, Task done) override {
+    throttle_.AwaitRoom(wait_max, std::move(done));
+  }
+
   bool Send(const StoreRoute& store, Call call) override {
     const auto method = BatchMethodOf(call.request);
     if (method) StartChecks();

@@ -12,7 +12,6 @@
 namespace tinykv {
 namespace {
 
-using google::protobuf::DynamicCastToGenerated;
 using google::protobuf::Message;
 
 // A CallStream takes 1,024 calls. Further ones would need rpcs of their own, which cost far more.
@@ -24,18 +23,14 @@ constexpr Duration kPauseMax = std::chrono::seconds(10);  // whatever the store 
 constexpr uint64_t kSpareLocks = 16;
 // After this time without a refusal, the overload is over.
 constexpr Duration kRefusalMemory = std::chrono::seconds(3);
-// A lock needs no heartbeat for this time after its prewrite.
-constexpr Duration kNewTtlTime = std::chrono::milliseconds(900);
+// While so many requests wait, new transactions are held back.
+constexpr Limit<size_t> kBacklogMax = {"requests that wait before transactions do", 1000, 16};
+// The requests for a store that is silent for this time must not stop those for other stores.
+constexpr Duration kSilenceMax = std::chrono::seconds(1);
 constexpr Duration kTickInterval = std::chrono::milliseconds(50);
 
 absl::Status NotSent(const StoreRoute& store, const char* reason) {
   return Annotate(ServerIsBusy(reason), store.address);
-}
-
-bool LocksPrimary(const Message& request) {
-  const auto* const prewrite = DynamicCastToGenerated<kvrpcpb::PrewriteRequest>(&request);
-  return prewrite != nullptr && std::ranges::count(prewrite->mutations(), prewrite->primary_lock(),
-                                                   &kvrpcpb::Mutation::key) > 0;
 }
 
 }  // namespace
@@ -43,13 +38,7 @@ bool LocksPrimary(const Message& request) {
 bool Throttle::TakeTurn(const StoreRoute& store, const Message& request, Duration wait_max,
                         Shortcuts::Turn& turn, Shortcuts::OnTurn done) {
   const RequestKind kind = KindOf(request);
-  if (kind == RequestKind::kUrgent) {
-    if (!IsNeedless(store, request)) return true;
-    timers_().Post([&store, done = std::move(done)] {
-      done(NotSent(store, "the transaction has no lock yet"));
-    });
-    return false;
-  }
+  if (kind == RequestKind::kUrgent) return true;
   turn = {.is_for_lock = kind == RequestKind::kLock};
   MutexLock lock(mutex_);
   const Key key = {store.place, turn.is_for_lock};
@@ -85,9 +74,17 @@ void Throttle::EndTurn(Shortcuts::Turn& turn, const absl::Status& result) {
       window.size = std::min<double>(window.size + kGrowthPerAnswer, kWindowMax);
     }
     if (!is_ticking_) return;  // No request waits.
+    if (result.ok() || backoff > Duration(0)) window.answered_at = clock_.Now();
   }
   Wake({key.first, false});
   Wake({key.first, true});
+  if (is_backed_up_) Release(1);  // Each transaction needs at least one turn.
+}
+
+void Throttle::AwaitRoom(Duration wait_max, Task done) {
+  MutexLock lock(mutex_);
+  held_.push_back({clock_.Now() + wait_max, std::move(done)});
+  TickLater();
 }
 
 bool Throttle::HasRoom(Key key) {
@@ -104,16 +101,6 @@ bool Throttle::HasRoom(Key key) {
          static_cast<double>(window.sent + windows_[{key.first, false}].sent) < kWindowMax;
 }
 
-bool Throttle::IsNeedless(const StoreRoute& store, const Message& request) {
-  const auto* const beat = DynamicCastToGenerated<kvrpcpb::TxnHeartBeatRequest>(&request);
-  if (beat == nullptr) return false;
-  MutexLock lock(mutex_);
-  const auto [first, end] =
-      windows_[{store.place, false}].waiters.equal_range(beat->start_version());
-  return left_at_.contains(beat->start_version()) ||
-         std::any_of(first, end, [](const auto& one) { return LocksPrimary(*one.second.request); });
-}
-
 // A request that goes on may end its turn at once, because its region has moved. One loop serves
 // all of them, so that the stack does not grow.
 void Throttle::Wake(Key key) {
@@ -127,13 +114,35 @@ void Throttle::Wake(Key key) {
       if (!window.is_waking) return;
       auto first = window.waiters.extract(window.waiters.begin());
       next = std::move(first.mapped());
-      if (LocksPrimary(*next.request)) left_at_[first.key()] = clock_.Now();
       ++window.sent;
     }
     next.turn->store = next.store;
     next.turn->wait = clock_.Now() - next.since;
     next.done(absl::OkStatus());
   }
+}
+
+size_t Throttle::FreeBacklog(Duration now) const {
+  size_t free = kBacklogMax;
+  for (const auto& [key, window] : windows_) {
+    if (now - window.answered_at < kSilenceMax) free -= std::min(free, window.waiters.size());
+  }
+  return free;
+}
+
+void Throttle::Release(size_t count) {
+  const Duration now = clock_.Now();
+  std::vector<Task> released;
+  {
+    MutexLock lock(mutex_);
+    const size_t free = FreeBacklog(now);
+    count = std::min(count, free);
+    for (; !held_.empty() && (released.size() < count || held_.front().until <= now);
+         held_.pop_front())
+      released.push_back(std::move(held_.front().done));
+    is_backed_up_ = free == 0 || !held_.empty();
+  }
+  for (Task& done : released) done();
 }
 
 void Throttle::TickLater() {
@@ -155,11 +164,11 @@ void Throttle::Tick() {
       }
       if (!window.waiters.empty()) keys.push_back(key);
     }
-    std::erase_if(left_at_, [now](const auto& one) { return now - one.second > kNewTtlTime; });
-    if (!keys.empty() || !left_at_.empty()) TickLater();
+    if (!keys.empty() || !held_.empty()) TickLater();
   }
   const Burst burst;
   for (const Key& key : keys) Wake(key);
+  Release(kBacklogMax);
   for (const Waiter& waiter : late)
     waiter.done(NotSent(*waiter.store, "it is overloaded, so the request was not sent"));
 }

@@ -6,11 +6,16 @@
 // a tenth of all requests are repeated, however many callers wait. If the store has kept none, all
 // of them pause.
 //
+// A snapshot that waits grows old, and its transaction then has more conflicts. So while many
+// requests wait, new transactions are held back before they take their snapshots.
+//
 // Thread-safety: safe.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <utility>
@@ -32,6 +37,8 @@ class Throttle {
   bool TakeTurn(const StoreRoute& store, const google::protobuf::Message& request,
                 Duration wait_max, Shortcuts::Turn& turn, Shortcuts::OnTurn done);
   void EndTurn(Shortcuts::Turn& turn, const absl::Status& result);
+  bool IsBackedUp() const { return is_backed_up_; }
+  void AwaitRoom(Duration wait_max, Task done);
 
  private:
   struct Waiter {
@@ -43,9 +50,15 @@ class Throttle {
     Shortcuts::OnTurn done = nullptr;
   };
 
+  struct Held {
+    Duration until = {};
+    Task done = nullptr;
+  };
+
   struct Window {
     double size = 0;
     uint64_t sent = 0;
+    Duration answered_at = {};
     Duration refused_at = {};
     Duration pause = {};  // the last one, or zero if the store has answered since
     Duration paused_until = {};
@@ -57,11 +70,13 @@ class Throttle {
   using Key = std::pair<size_t, bool>;
 
   bool HasRoom(Key key) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Returns whether `request` is a heartbeat for a lock whose prewrite still waits here, or has
-  // just left with a new ttl.
-  bool IsNeedless(const StoreRoute& store, const google::protobuf::Message& request);
   // Lets waiting requests go on while there is room.
   void Wake(Key key);
+  // Returns how many more requests may wait before new transactions must.
+  size_t FreeBacklog(Duration now) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Lets up to `count` held transactions begin, as far as the backlog allows, and all that are
+  // late.
+  void Release(size_t count);
   void TickLater() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Tick();
 
@@ -71,8 +86,8 @@ class Throttle {
   Random random_ ABSL_GUARDED_BY(mutex_);
   RequestOrder order_ ABSL_GUARDED_BY(mutex_);
   std::map<Key, Window> windows_ ABSL_GUARDED_BY(mutex_);
-  // When the prewrites of primary keys have ended their waits, by their start timestamps.
-  std::map<uint64_t, Duration> left_at_ ABSL_GUARDED_BY(mutex_);
+  std::deque<Held> held_ ABSL_GUARDED_BY(mutex_);
+  std::atomic<bool> is_backed_up_ = false;  // This changes only under mutex_.
   bool is_ticking_ ABSL_GUARDED_BY(mutex_) = false;
 };
 

@@ -47,12 +47,13 @@ class ThrottleTest : public testing::Test {
     return kept;
   }
 
-  bool SendsHeartBeat(uint64_t start) {
-    kvrpcpb::TxnHeartBeatRequest beat;
-    beat.set_start_version(start);
-    beat.set_primary_lock("primary");
-    Shortcuts::Turn turn;
-    return throttle_.TakeTurn(store_, beat, {}, turn, [](const absl::Status&) {});
+  // Returns a request that is running. So many others wait that the client is backed up.
+  Attempt& BackUp() {
+    Attempt& kept = Shrink();
+    for (int i = 0; i < 1001; ++i) Prewrite(3);
+    throttle_.EndTurn(kept.turn, absl::OkStatus());
+    timers_.RunFor(std::chrono::milliseconds(50));
+    return attempts_[2];
   }
 
   sim::SimClock clock_;
@@ -77,15 +78,24 @@ TEST_F(ThrottleTest, ATransactionWithLocksDoesNotWait) {
   EXPECT_TRUE(Prewrite(9, /*locked_at=*/9).is_sent());
 }
 
-TEST_F(ThrottleTest, ATransactionWhosePrewriteWaitsSendsNoHeartBeat) {
-  Attempt& kept = Shrink();
-  Prewrite(9);
-  EXPECT_FALSE(SendsHeartBeat(9));
-  EXPECT_TRUE(SendsHeartBeat(1));
-  throttle_.EndTurn(kept.turn, absl::OkStatus());
-  EXPECT_FALSE(SendsHeartBeat(9));
-  timers_.RunFor(std::chrono::seconds(1));
-  EXPECT_TRUE(SendsHeartBeat(9));
+TEST_F(ThrottleTest, NewTransactionsWaitUntilTheBacklogShrinks) {
+  Attempt& running = BackUp();
+  ASSERT_TRUE(throttle_.IsBackedUp());
+  int begun = 0;
+  for (int i = 0; i < 2; ++i) throttle_.AwaitRoom(std::chrono::seconds(5), [&] { ++begun; });
+  timers_.RunFor(std::chrono::milliseconds(500));
+  EXPECT_EQ(begun, 0);
+  throttle_.EndTurn(running.turn, absl::OkStatus());
+  EXPECT_EQ(begun, 1);
+}
+
+TEST_F(ThrottleTest, ASilentStoreHoldsNoTransactionBack) {
+  BackUp();
+  bool has_begun = false;
+  throttle_.AwaitRoom(std::chrono::seconds(5), [&] { has_begun = true; });
+  timers_.RunFor(std::chrono::milliseconds(1100));
+  EXPECT_TRUE(has_begun);
+  EXPECT_FALSE(throttle_.IsBackedUp());
 }
 
 TEST_F(ThrottleTest, AllRequestsPauseIfTheStoreHasKeptNone) {

@@ -7,6 +7,7 @@
 // Thread-safety: safe.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -126,6 +127,19 @@ class Cluster {
                                                                  Duration /*until*/) {
     return Send(std::move(keys), std::move(request));
   }
+
+  // Does the same as SendUntil(), and keeps `sent_at` up to date, as Connection::Start() does. By
+  // default, the request counts as sent long ago.
+  virtual asio::awaitable<absl::StatusOr<TxnResponse>> SendWatched(KeySpan keys, TxnRequest request,
+                                                                   Duration until,
+                                                                   std::atomic<Duration>& sent_at) {
+    sent_at = Duration::min();
+    return SendUntil(std::move(keys), std::move(request), until);
+  }
+
+  // These do the same as the methods of Shortcuts.
+  virtual bool IsBackedUp() const { return false; }
+  virtual asio::awaitable<void> AwaitRoom(Duration /*wait_max*/) { co_return; }
 
   // Calls KvReserve if the request has a reservation, and otherwise KvCheckReads.
   virtual asio::awaitable<absl::StatusOr<kvextpb::RangesResponse>> SendRanges(

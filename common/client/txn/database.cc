@@ -1,7 +1,6 @@
 #include "common/client/txn/database.h"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 #include "common/base/status.h"
@@ -17,22 +16,9 @@
 namespace tinykv {
 namespace {
 
-// A read at this timestamp finds the newest version, or the lock of a commit that has begun. A read
-// at the largest one would pass a primary lock, and could then miss what an older snapshot sees.
-constexpr uint64_t kNewestTimestamp = std::numeric_limits<uint64_t>::max() - 1;
-
-asio::awaitable<absl::StatusOr<kvrpcpb::GetResponse>> GetNewest(Services& shared, std::string key) {
-  TimedOperation operation(shared);
-  Services& services = operation.services();
-  kvrpcpb::GetRequest request;
-  request.set_key(key);
-  request.set_version(kNewestTimestamp);
-  RetrySchedule schedule = services.NewSchedule();
-  while (true) {
-    auto response = co_await services.cluster.Call(KeySpan(key), request);
-    if (response.ok()) co_return response;
-    TKV_CO_RETURN_IF_ERROR(co_await services.PauseAfter(response.status(), schedule));
-  }
+// A transaction that has waited this long begins in any case.
+Duration RoomWaitMax(const Services& services) {
+  return (services.EndFromNow() - services.clock.Now()) / 3;
 }
 
 asio::awaitable<absl::Status> ResolveInTime(Services& services, kvrpcpb::LockInfo lock) {
@@ -80,20 +66,15 @@ Database::Database(std::unique_ptr<Owned> owned, const TransactionOptions& optio
 Database::~Database() = default;
 
 asio::awaitable<absl::StatusOr<Snapshot>> Database::Read() {
+  if (services_.cluster.IsBackedUp()) co_await services_.cluster.AwaitRoom(RoomWaitMax(services_));
   TKV_CO_ASSIGN_OR_RETURN(const uint64_t timestamp,
                           co_await services_.cluster.TimestampUntil(services_.EndFromNow()));
   co_return ReadAt(timestamp);
 }
 
 asio::awaitable<absl::StatusOr<std::optional<std::string>>> Database::Get(std::string key) {
-  TKV_CO_ASSIGN_OR_RETURN(kvrpcpb::GetResponse newest, co_await GetNewest(services_, key));
-  if (newest.has_error()) {
-    // Only a real timestamp can tell whether the lock has expired, or make its owner commit later.
-    TKV_CO_ASSIGN_OR_RETURN(const Snapshot snapshot, co_await Read());
-    co_return co_await snapshot.Get(std::move(key));
-  }
-  if (newest.not_found()) co_return std::nullopt;
-  co_return std::move(*newest.mutable_value());
+  const Snapshot newest = ReadAt(Snapshot::kNewestTimestamp);
+  co_return co_await newest.Get(std::move(key));
 }
 
 asio::awaitable<absl::Status> Database::Keep(uint64_t timestamp) {
@@ -121,11 +102,15 @@ asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::Begin() 
 
 asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::BeginWith(
     IsolationLevel level) {
-  return BeginReserved(level, nullptr);
+  if (services_.cluster.IsBackedUp()) co_await services_.cluster.AwaitRoom(RoomWaitMax(services_));
+  co_return co_await BeginReserved(level, nullptr);
 }
 
 asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::BeginAttemptOf(
     Retries& retries) {
+  // Other transactions may be waiting for a repeated attempt.
+  if (retries.is_first_attempt() && services_.cluster.IsBackedUp())
+    co_await services_.cluster.AwaitRoom(RoomWaitMax(services_));
   TKV_CO_ASSIGN_OR_RETURN(
       auto txn, co_await BeginReserved(services_.options.isolation, retries.reservation()));
   txn->is_repeatable_ = true;

@@ -47,14 +47,25 @@ MethodFor<kvextpb::ChangesRequest> MethodOf(const kvextpb::ChangesRequest&) {
 
 template <typename Request>
 asio::awaitable<absl::StatusOr<TxnResponse>> CallRegion(Connection& connection, KeySpan keys,
-                                                        Request request, Duration until) {
+                                                        Request request, Duration until,
+                                                        std::atomic<Duration>* sent_at) {
   using Result = absl::StatusOr<ResponseTo<Request>>;
   EncodedKeys encoded = KeyBounds(keys, request);
   co_return co_await AwaitCallback<Result>([&](auto done) {
     const MethodFor<Request> method = MethodOf(request);
     connection.Start<Request, ResponseTo<Request>>(method, std::move(request), std::move(done),
-                                                   std::move(encoded), until);
+                                                   std::move(encoded), until, sent_at);
   });
+}
+
+asio::awaitable<absl::StatusOr<TxnResponse>> SendToRegion(Connection& connection, KeySpan keys,
+                                                          TxnRequest request, Duration until,
+                                                          std::atomic<Duration>* sent_at) {
+  return std::visit(
+      [&](auto typed) {
+        return CallRegion(connection, std::move(keys), std::move(typed), until, sent_at);
+      },
+      std::move(request));
 }
 
 }  // namespace
@@ -131,11 +142,19 @@ asio::awaitable<absl::StatusOr<TxnResponse>> GrpcCluster::Send(KeySpan keys, Txn
 asio::awaitable<absl::StatusOr<TxnResponse>> GrpcCluster::SendUntil(KeySpan keys,
                                                                     TxnRequest request,
                                                                     Duration until) {
-  return std::visit(
-      [&](auto typed) {
-        return CallRegion(*connection_, std::move(keys), std::move(typed), until);
-      },
-      std::move(request));
+  return SendToRegion(*connection_, std::move(keys), std::move(request), until, nullptr);
+}
+
+asio::awaitable<absl::StatusOr<TxnResponse>> GrpcCluster::SendWatched(
+    KeySpan keys, TxnRequest request, Duration until, std::atomic<Duration>& sent_at) {
+  return SendToRegion(*connection_, std::move(keys), std::move(request), until, &sent_at);
+}
+
+asio::awaitable<void> GrpcCluster::AwaitRoom(Duration wait_max) {
+  co_await AwaitCallback<bool>([&](auto done) {
+    connection_->shortcuts().AwaitRoom(wait_max,
+                                       [done = std::move(done)]() mutable { done(true); });
+  });
 }
 
 }  // namespace tinykv

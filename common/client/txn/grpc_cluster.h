@@ -40,6 +40,11 @@ class GrpcCluster final : public Cluster {
                                                                    Duration until) override;
   asio::awaitable<absl::StatusOr<TxnResponse>> SendUntil(KeySpan keys, TxnRequest request,
                                                          Duration until) override;
+  asio::awaitable<absl::StatusOr<TxnResponse>> SendWatched(KeySpan keys, TxnRequest request,
+                                                           Duration until,
+                                                           std::atomic<Duration>& sent_at) override;
+  bool IsBackedUp() const override { return connection_->shortcuts().IsBackedUp(); }
+  asio::awaitable<void> AwaitRoom(Duration wait_max) override;
   asio::awaitable<absl::StatusOr<kvextpb::RangesResponse>> SendRanges(
       kvextpb::RangesRequest request, Duration until) override;
 

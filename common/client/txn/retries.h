@@ -49,8 +49,8 @@ class Retries {
     return reservation_ != nullptr && reservation_->is_needed() ? reservation_.get() : nullptr;
   }
 
-  // The library never calls these two methods. They remain from version 1.0.0.
   bool is_first_attempt() const { return schedule_.attempts() == 0; }
+  // The library never calls this method. It remains from version 1.0.0.
   void NoteEarlyStart() {}
 
   // Notes how long the last commit has taken to find its conflict.

@@ -56,9 +56,15 @@ asio::awaitable<absl::StatusOr<std::optional<std::string>>> Snapshot::Get(std::s
     auto response = co_await services.cluster.Call(KeySpan(key), request);
     absl::Status result = response.status();
     if (response.ok()) {
-      if (response->has_error()) {
-        result = co_await services.SettleOrPass(std::move(*response->mutable_error()), timestamp_,
-                                                schedule, *request.mutable_context());
+      if (response->has_error() && request.version() == kNewestTimestamp) {
+        // Only a real timestamp can tell whether a lock has expired, or make its owner commit
+        // later.
+        TKV_CO_ASSIGN_OR_RETURN(const uint64_t now, co_await services.cluster.Timestamp());
+        request.set_version(now);
+      } else if (response->has_error()) {
+        result =
+            co_await services.SettleOrPass(std::move(*response->mutable_error()), request.version(),
+                                           schedule, *request.mutable_context());
       } else if (response->not_found()) {
         co_return std::nullopt;
       } else {

@@ -43,6 +43,9 @@ class Snapshot {
   Snapshot(Services& services, uint64_t timestamp) : services_(&services), timestamp_(timestamp) {}
 
   static constexpr size_t kNoLimit = std::numeric_limits<size_t>::max();
+  // A Get() at this timestamp finds the newest version. One at the largest timestamp would pass a
+  // primary lock, and could then miss what an older snapshot sees.
+  static constexpr uint64_t kNewestTimestamp = std::numeric_limits<uint64_t>::max() - 1;
 
   // The arguments of a Visitor are valid only during the call.
   using Visitor = std::function<void(std::string_view key, std::string_view value)>;

@@ -49,6 +49,11 @@ bool IsRefusedPrewrite(const TxnResponse& response) {
          HadNoEffect(prewrite->errors(0).refusal());
 }
 
+bool LocksPrimary(const kvrpcpb::PrewriteRequest& request) {
+  return std::ranges::count(request.mutations(), request.primary_lock(), &kvrpcpb::Mutation::key) >
+         0;
+}
+
 // Returns a committer that keeps its operation alive, because it continues in the background.
 std::shared_ptr<Committer> NewTimedCommitter(const std::shared_ptr<TimedCommit>& operation,
                                              const Transaction& txn) {
@@ -92,7 +97,8 @@ TimedCommit::TimedCommit(Services& shared, const Transaction& txn, Duration end)
     : TimedOperation(shared, end),
       start_(txn.start_timestamp()),
       locked_(LockedKeysOf(txn)),
-      traces_(txn.locks() != nullptr ? 1 : 0) {}
+      traces_(txn.locks() != nullptr ? 1 : 0),
+      primary_sent_at_(txn.locks() != nullptr ? Duration::min() : Duration::max()) {}
 
 asio::awaitable<absl::StatusOr<TxnResponse>> TimedCommit::Forward(KeySpan keys, TxnRequest request,
                                                                   bool* is_refused) {
@@ -100,12 +106,16 @@ asio::awaitable<absl::StatusOr<TxnResponse>> TimedCommit::Forward(KeySpan keys, 
     std::optional<TxnResponse> known = AnswerToRollback(request);
     if (known) co_return *std::move(known);
   }
+  if (IsNeedlessBeat(request)) co_return kvrpcpb::TxnHeartBeatResponse();
+  bool is_watched = false;
   if (auto* const prewrite = std::get_if<kvrpcpb::PrewriteRequest>(&request)) {
     ++traces_;
     MarkLockedKeys(*prewrite);
+    is_watched = primary_sent_at_.load() == Duration::max() && LocksPrimary(*prewrite);
   }
-  absl::StatusOr<TxnResponse> response =
-      co_await TimedOperation::Send(std::move(keys), std::move(request));
+  auto call = is_watched ? WatchPrewrite(std::move(keys), std::move(request), primary_sent_at_)
+                         : TimedOperation::Send(std::move(keys), std::move(request));
+  absl::StatusOr<TxnResponse> response = co_await std::move(call);
   if (response.ok()) {
     if (IsProgress(*response)) Renew();
     if (IsRefusedPrewrite(*response)) --traces_;
@@ -133,6 +143,12 @@ std::optional<TxnResponse> TimedCommit::AnswerToRollback(const TxnRequest& reque
   const auto* rollback = std::get_if<kvrpcpb::BatchRollbackRequest>(&request);
   if (rollback == nullptr || rollback->start_version() != start_) return std::nullopt;
   return kvrpcpb::BatchRollbackResponse();
+}
+
+// The next heartbeat comes after half of the ttl, which is early enough.
+bool TimedCommit::IsNeedlessBeat(const TxnRequest& request) {
+  return std::holds_alternative<kvrpcpb::TxnHeartBeatRequest>(request) &&
+         primary_sent_at_.load() > services().clock.Now() - services().options.lock_ttl / 10 * 3;
 }
 
 asio::awaitable<absl::StatusOr<uint64_t>> CommitUntil(Services& services, const Transaction& txn,

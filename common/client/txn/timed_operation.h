@@ -55,6 +55,12 @@ class TimedOperation : public Cluster {
  protected:
   asio::awaitable<absl::StatusOr<TxnResponse>> Send(KeySpan keys, TxnRequest request) override;
 
+  // Does what Send() does with a prewrite, but through Cluster::SendWatched().
+  asio::awaitable<absl::StatusOr<TxnResponse>> WatchPrewrite(KeySpan keys, TxnRequest request,
+                                                             std::atomic<Duration>& sent_at) {
+    return shared_.cluster.SendWatched(std::move(keys), std::move(request), end_, sent_at);
+  }
+
   // Counts the deadline from now.
   void Renew() { end_.store(shared_.EndFromNow()); }
   // If the deadline has passed, gives the next requests their half second again.
@@ -70,6 +76,7 @@ class TimedOperation : public Cluster {
 
 // TimedCommit also knows whether a store may have a trace of the transaction. If none has, the
 // transaction needs no rollback, and its outcome is known even if the stores refuse all writes.
+// And while the prewrite of its primary key waits for an overloaded store, it needs no heartbeats.
 //
 // Thread-safety: safe.
 class TimedCommit : public TimedOperation {
@@ -96,6 +103,8 @@ class TimedCommit : public TimedOperation {
   void MarkLockedKeys(kvrpcpb::PrewriteRequest& request) const;
   // Returns the answer of a successful rollback, if `request` is one of this transaction.
   std::optional<TxnResponse> AnswerToRollback(const TxnRequest& request) const;
+  // Returns whether `request` is a heartbeat for a lock that does not exist yet, or is still new.
+  bool IsNeedlessBeat(const TxnRequest& request);
 
   const uint64_t start_;
   // The for_update_ts of each key with a pessimistic lock. This is a copy, because a commit may
@@ -103,6 +112,8 @@ class TimedCommit : public TimedOperation {
   const std::map<std::string, uint64_t> locked_;
   // Counts the requests that may have locked or committed keys, or may still do so.
   std::atomic<int64_t> traces_;
+  // The primary key may have had its lock since this time. Duration::max() means that it has none.
+  std::atomic<Duration> primary_sent_at_;
 };
 
 // Commits `txn` with a Committer, and gives up at the time `end`. The deadline begins again

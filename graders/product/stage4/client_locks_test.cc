@@ -317,6 +317,21 @@ TEST_F(ClientLocksTest, UnansweredHeartbeatsDoNotKeepACommitAlive) {
   EXPECT_EQ(store_.lost_heartbeats, 2);
 }
 
+TEST_F(ClientLocksTest, HeartbeatsBeginAfterThePrewriteIsSentAndBeforeItsLockExpires) {
+  Database hasty(store_, clock_, executor_, {.lock_ttl = milliseconds(400)});
+  store_.time_in_client = milliseconds(4950);
+  store_.prewrite_time = seconds(1);
+  const auto txn = Await(hasty.Begin()).value();
+  txn->Put("k", "v");
+  const auto commit = Start(hasty.Commit(*txn));
+  executor_.RunFor(milliseconds(5050));
+  EXPECT_EQ(store_.heartbeats, 0);
+  executor_.RunFor(milliseconds(250));
+  EXPECT_EQ(store_.heartbeats, 1);
+  EXPECT_EQ(Await(commit).status(), absl::OkStatus());
+  executor_.RunFor(seconds(60));
+}
+
 TEST_F(ClientLocksTest, ScanEachShowsPackedPagesAndOwnWrites) {
   const std::string large(300, 'v');
   for (const char* key : {"a", "b", "d", "e"}) Put(key, *key == 'a' ? "" : large);

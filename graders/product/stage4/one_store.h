@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <map>
@@ -78,13 +79,22 @@ class OneStore final : public Cluster {
     co_return co_await Send(std::move(keys), std::move(request));
   }
 
+  asio::awaitable<absl::StatusOr<TxnResponse>> SendWatched(
+      KeySpan keys, TxnRequest request, Duration until, std::atomic<Duration>& sent_at) override {
+    if (time_in_client != Duration()) co_await SleepFor(executor_, time_in_client);
+    sent_at = clock_.Now();
+    co_return co_await SendUntil(std::move(keys), std::move(request), until);
+  }
+
   bool is_old = false;
   bool loses_heartbeats = false;
   bool loses_commit_answers = false;
   bool ignores_more_keys = false;
   int lock_requests = 0;
   int packed_pages = 0;
+  int heartbeats = 0;
   int lost_heartbeats = 0;
+  Duration time_in_client = {};  // The prewrite of a primary key waits this long to be sent.
   Duration commit_delay = {};
   Duration round_trip = {};  // of a request for locks or for several keys
   bool refuses_batch_gets = false;
@@ -99,6 +109,7 @@ class OneStore final : public Cluster {
       if (round_trip != Duration()) co_await SleepFor(executor_, round_trip);
       if (refuses_batch_gets) co_return Internal("refused");
     }
+    if (std::holds_alternative<kvrpcpb::TxnHeartBeatRequest>(request)) ++heartbeats;
     if (prewrite_time != Duration() && !std::holds_alternative<kvrpcpb::GetRequest>(request)) {
       const bool is_prewrite = std::holds_alternative<kvrpcpb::PrewriteRequest>(request);
       busy_until_ = std::max(busy_until_, clock_.Now());
