@@ -171,8 +171,9 @@ asio::awaitable<absl::Status> TxnHandlers::AdmitPrewriteRequest(
   std::vector<std::string> written;
   for (const kvrpcpb::Mutation& mutation : request.mutations()) written.push_back(mutation.key());
   // The answer must arrive before the client's attempt times out.
-  const uint64_t owner = co_await serializable_extension_->AwaitReservations(
+  auto wait = serializable_extension_->AwaitReservations(
       std::move(written), request.start_version(), std::chrono::milliseconds(500));
+  TKV_CO_ASSIGN_OR_RETURN(const uint64_t owner, co_await std::move(wait));
   if (owner == 0) co_return absl::OkStatus();
   co_return ServerIsBusy(Concat("transaction ", owner, " has reserved one of the keys"));
 }

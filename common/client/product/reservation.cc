@@ -64,7 +64,7 @@ class StoreReservation final : public RangeReservation {
     for (const auto& [key, write] : *txn.writes()) keys_.Add(key, key + '\0');
   }
 
-  bool is_needed() const override { return id_ != 0 && !has_older_store_; }
+  bool is_needed() const override { return id_ != 0 && !is_refused_; }
 
   asio::awaitable<absl::StatusOr<uint64_t>> Renew() override {
     if (since_ == 0) {
@@ -81,7 +81,7 @@ class StoreReservation final : public RangeReservation {
       since_time_ = now;
     }
     renewed_ = now;
-    TKV_CO_RETURN_IF_ERROR(co_await Reserve(start));
+    if (!is_refused_) TKV_CO_RETURN_IF_ERROR(co_await Reserve(start));
     co_return start;
   }
 
@@ -112,8 +112,8 @@ class StoreReservation final : public RangeReservation {
     reservation.set_ttl_ms(static_cast<uint32_t>(ttl_ / std::chrono::milliseconds(1)));
     const Duration timeout = services_.EndFromNow() - services_.clock.Now();
     absl::Status status = co_await CallForRanges(services_, keys_, std::move(request), timeout);
-    if (!absl::IsUnimplemented(status)) co_return status;
-    has_older_store_ = true;
+    if (!absl::IsUnimplemented(status) && !absl::IsAborted(status)) co_return status;
+    is_refused_ = true;
     co_return absl::OkStatus();
   }
 
@@ -123,7 +123,7 @@ class StoreReservation final : public RangeReservation {
   Duration wasted_ = {};
   Duration in_vain_ = {};  // the reserved time of attempts that the reservation could not help
   Duration renewed_ = {};
-  bool has_older_store_ = false;
+  bool is_refused_ = false;  // A store is too old, or has too many reservations.
   Duration ttl_ = kReservedTimeMin;
   RangeSet keys_;
   uint64_t id_ = 0;     // 0 while no reservation is needed

@@ -22,23 +22,41 @@ constexpr Duration kPauseMax = std::chrono::milliseconds(10);
 constexpr Duration kCrowdedPauseMax = std::chrono::seconds(3);
 // A turn needs a queue for each key, so a larger transaction takes one only after a conflict.
 constexpr size_t kEarlyTurnKeysMax = 256;
+// A commit that needs several times this long to find its conflict has waited in a queue. If it
+// keeps failing, a crowd has filled the store, which is of no use until most of them stay away.
+constexpr Duration kUsualCommitTime = std::chrono::milliseconds(25);
+constexpr Duration kUsualTimePerKey = std::chrono::milliseconds(1);
+constexpr int kConflictsOfCrowd = 3;
+constexpr Duration kAbsenceMax = std::chrono::seconds(30);
 
 }  // namespace
 
 asio::awaitable<bool> Retries::Wait(absl::Status conflict) {
   const std::optional<Duration> pause = schedule_.NextPause(services_.clock.Now());
   if (!pause) co_return false;
+  const int64_t attempts = schedule_.attempts();
+  const Duration remaining = schedule_.Remaining(services_.clock.Now());
+  Duration crowded = {};
+  if (services_.locking != nullptr)
+    crowded = std::min({attempts * attempts * commit_time_, kCrowdedPauseMax, remaining / 2});
+  const int64_t slowness = commit_time_ / (kUsualCommitTime + std::ssize(keys_) * kUsualTimePerKey);
+  const auto draw = [&](Duration longest) {
+    Random random(services_.options.seed + pause->count() + commit_time_.count());
+    return Duration(random.Between(0, longest.count()));
+  };
+  if (reservation() == nullptr && attempts >= kConflictsOfCrowd && slowness > 1 &&
+      crowded > kPauseMax) {
+    turn_.reset();  // Other transactions of this client must not wait for so long.
+    const Duration absence = draw(std::min(slowness * attempts * crowded, kAbsenceMax));
+    co_await SleepFor(services_.executor, std::min(absence, remaining));
+    if (absence >= remaining) co_return false;
+  }
   if (reservation() != nullptr) {
     turn_.reset();  // The stores keep the order now, and the owner of a turn may wait for this one.
     co_await SleepFor(services_.executor, services_.options.backoff_min);
   } else if (HasTurnFor(ConflictKeyOf(conflict))) {
-    const int64_t attempts = schedule_.attempts();
-    const Duration remaining = schedule_.Remaining(services_.clock.Now());
-    const Duration crowded =
-        std::min({attempts * attempts * commit_time_, kCrowdedPauseMax, remaining / 2});
-    if (services_.locking != nullptr && crowded > 2 * kPauseMax) {
-      Random random(services_.options.seed + pause->count() + commit_time_.count());
-      co_await SleepFor(services_.executor, Duration(random.Uniform(crowded.count())));
+    if (crowded > 2 * kPauseMax) {
+      co_await SleepFor(services_.executor, draw(crowded));
     } else if (attempts > kAttemptsWithoutPause) {
       co_await SleepFor(services_.executor, std::min(*pause, kPauseMax));
     }

@@ -11,6 +11,7 @@
 #include <google/protobuf/message.h>
 
 #include "absl/container/flat_hash_map.h"
+#include "proto/kvextpb.pb.h"
 #include "proto/kvrpcpb.pb.h"
 
 namespace tinykv {
@@ -47,7 +48,10 @@ inline RequestKind KindOf(const google::protobuf::Message& request) {
       {"PessimisticLockRequest", kLock},
       {"TsoRequest", kTimestamp}};
   const auto found = kKinds.find(request.GetDescriptor()->name());
-  return found == kKinds.end() ? kUrgent : found->second;
+  if (found != kKinds.end()) return found->second;
+  // A reservation begins an attempt. Its end and the check of the reads finish one.
+  const auto* ranges = google::protobuf::DynamicCastToGenerated<kvextpb::RangesRequest>(&request);
+  return ranges != nullptr && ranges->reservation().ttl_ms() != 0 ? kRead : kUrgent;
 }
 
 // Returns the field `name`, which is a bool or a uint64, or 0 if the request has no such field.
@@ -61,7 +65,7 @@ inline uint64_t NumberIn(const google::protobuf::Message& request, const char* n
 }
 
 // Returns whether others wait for this request, because its transaction has locks already. A client
-// sends it at once, and a server prefers it.
+// sends it at once, and a server starts it at once.
 inline bool HoldsUpOthers(const google::protobuf::Message& request) {
   const RequestKind kind = KindOf(request);
   if (kind == RequestKind::kLock) return NumberIn(request, "is_first_lock") == 0;
@@ -89,8 +93,8 @@ class RequestOrder {
   }
 
  private:
-  // A lone read has this timestamp, or the next one.
-  static constexpr uint64_t kAfterAllSnapshots = std::numeric_limits<uint64_t>::max() - 1;
+  // No clock reaches this timestamp. Clients use it and higher ones to read the newest version.
+  static constexpr uint64_t kAfterAllSnapshots = std::numeric_limits<int64_t>::max();
 
   uint64_t last_ = 0;
 };

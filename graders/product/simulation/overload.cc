@@ -55,9 +55,9 @@ class Crowd {
     SetClients(std::min(static_cast<uint64_t>(kCrowdSeconds * usual), kCrowdMax));
     Thread::Await([this] { return running_ == wanted_; });
     // Each connection also asks the scheduler for its members now and then, whatever it does. The
-    // usual clients have no conflicts, so the crowd at the hot keys cannot keep their rate.
+    // usual clients have no conflicts. At the hot keys, only those of one connection take turns.
     double share = load_.work == Work::kTimestamps ? 0.5 : 0.7;
-    if (load_.work == Work::kHotKeys) share = 0.15;
+    if (load_.work == Work::kHotKeys && load_.connections > kHotKeys) share = 0.25;
     Expect(Measure(seconds(8), seconds(10)), share * usual);
     CheckDoctor();
     is_overloaded_ = false;

@@ -184,9 +184,7 @@ Plan Plan::DrawWithOverload(uint64_t seed) {
   Random random(seed);
   const auto work = static_cast<Work>(seed % Overload::kWorks);
   // A client asks for the timestamps of all its callers at once.
-  uint64_t connections = work == Work::kTimestamps ? 4000 : OneOf(random, {1, 4, 40, 4000});
-  // Only the transactions of one connection take turns at a key (docs/operate/overload.md).
-  if (work == Work::kHotKeys) connections = std::min<uint64_t>(connections, 40);
+  const uint64_t connections = work == Work::kTimestamps ? 4000 : OneOf(random, {1, 4, 40, 4000});
   const std::string reserve = Concat("--raft.disk-reserve=", kReserveBytes);
   return {.seed = seed,
           .stores = 3,

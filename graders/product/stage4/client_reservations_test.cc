@@ -31,6 +31,19 @@ class ReservationTest : public ClientLocksTest {
     return status;
   }
 
+  // Returns whether the store takes the reservation of a transaction for the key "hot".
+  bool Reserve(uint64_t id) {
+    kvextpb::RangesRequest request;
+    request.mutable_context()->set_timeout_ms(1000);
+    request.set_start_version(id);
+    request.mutable_reservation()->set_id(id);
+    request.mutable_reservation()->set_since(id);
+    request.mutable_reservation()->set_ttl_ms(5000);
+    request.add_ranges()->set_start_key("hot");
+    request.mutable_ranges(0)->set_end_key("hou");
+    return !Await(store_.SendRanges(request, {})).value().has_error();
+  }
+
   bool reads_new_keys_ = false;  // Each attempt reads another key, which is then changed.
   Duration stalled_ = {};        // the time of all slow orders
   uint64_t last_attempt_ = 0;
@@ -78,6 +91,19 @@ TEST_F(ReservationTest, IsListedWithItsWaiter) {
   EXPECT_EQ(listed.waits(0).key(), "order/last");
   EXPECT_GT(listed.waits(0).waiter(), last_attempt_);
   EXPECT_EQ(store_.ListReservations().reservations_size(), 0);
+}
+
+TEST_F(ReservationTest, AllAreDroppedForSomeSecondsIfACrowdWantsThem) {
+  for (uint64_t id = 1; id <= 256; ++id) ASSERT_TRUE(Reserve(id));
+  const auto txn = Begin();
+  txn->Put("hot", "1");
+  const auto commit = Start(database_.Commit(*txn));
+  EXPECT_FALSE(commit->done());
+  EXPECT_FALSE(Reserve(257));
+  EXPECT_TRUE(commit->done());
+  EXPECT_FALSE(Reserve(1));
+  executor_.RunFor(seconds(6));
+  EXPECT_TRUE(Reserve(1));
 }
 
 TEST_F(ReservationTest, IsNotMadeForAReportThatOutlastsIt) {

@@ -249,7 +249,7 @@ PessimisticLocks::Answer<lockpb::PessimisticLockResponse> PessimisticLocks::Lock
   if (request.wake_up_mode() == LockRequest::ForceLock && request.mutations_size() != 1) {
     co_return InvalidArgument("ForceLock needs one key, not ", request.mutations_size());
   }
-  const uint64_t reserver = co_await AwaitReservations(request);
+  TKV_CO_ASSIGN_OR_RETURN(const uint64_t reserver, co_await AwaitReservations(request));
   if (reserver != 0) {
     co_return ServerIsBusy(Concat("transaction ", reserver, " has reserved one of the keys"));
   }
@@ -305,7 +305,8 @@ PessimisticLocks::Answer<lockpb::PessimisticLockResponse> PessimisticLocks::Wait
   co_return response;
 }
 
-asio::awaitable<uint64_t> PessimisticLocks::AwaitReservations(const LockRequest& request) {
+asio::awaitable<absl::StatusOr<uint64_t>> PessimisticLocks::AwaitReservations(
+    const LockRequest& request) {
   SerializableExtension* const extension = handlers_.serializable_extension();
   if (extension == nullptr || !extension->HasReservations()) co_return 0;
   std::vector<std::string> keys;

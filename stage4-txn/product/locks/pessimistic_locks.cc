@@ -115,7 +115,7 @@ PessimisticLocks::Answer<kvextpb::LockResponse> PessimisticLocks::KvLock(
   TKV_CO_RETURN_IF_ERROR(CheckMoreKeys(request));
   lockpb::PessimisticLockRequest forced = ForceLockOf(request);
   kvextpb::LockResponse response;
-  const uint64_t reserver = co_await AwaitReservations(forced);
+  TKV_CO_ASSIGN_OR_RETURN(const uint64_t reserver, co_await AwaitReservations(forced));
   response.set_held_by(reserver);
   if (reserver != 0) co_return response;
   TKV_CO_ASSIGN_OR_RETURN(auto result, co_await WaitAndLock(forced, &request));

@@ -85,7 +85,8 @@ class PessimisticLocks final : public LockExtension {
   asio::awaitable<absl::Status> AwaitFormat(Duration deadline);
   // Waits for the reservations of older transactions, as long as the request may wait for locks.
   // Returns the start timestamp of one that remains, or 0.
-  asio::awaitable<uint64_t> AwaitReservations(const lockpb::PessimisticLockRequest& request);
+  asio::awaitable<absl::StatusOr<uint64_t>> AwaitReservations(
+      const lockpb::PessimisticLockRequest& request);
   // Waits in a queue until the request is woken, or until `deadline`. Errors: region errors.
   asio::awaitable<absl::Status> AwaitTurn(const kvrpcpb::Context& context, LockWaits::Ticket ticket,
                                           Duration deadline);

@@ -4,13 +4,21 @@
 #include <chrono>
 #include <utility>
 
+#include "common/base/status.h"
 #include "common/env/coroutine.h"
+#include "common/storage/region_error.h"
 
 namespace tinykv::txn {
 namespace {
 
 constexpr uint32_t kReservedMillisMax = 5000;
 constexpr size_t kReservationsMax = 256;
+// So many reservations and waiting requests together show a crowd, too.
+constexpr size_t kReservationsOfCrowd = 16;
+constexpr size_t kWaitersOfCrowd = 32;
+// The store then takes no reservations for this time, and for as long as ten are refused a second.
+constexpr Duration kClosedTime = std::chrono::seconds(5);
+constexpr Duration kClosedTimePerRefusal = std::chrono::milliseconds(100);
 constexpr size_t kReservedBytesMax = 16 << 20;
 // More waiting requests could shut out the commit that they wait for.
 constexpr size_t kReservationWaitersMax = 256;
@@ -55,12 +63,32 @@ void Reservations::Entry::NoteWait(uint64_t start, const std::vector<std::string
   }
 }
 
-void Reservations::Update(const kvextpb::RangesRequest& request) {
+void Reservations::Entry::WakeWaiters(Executor& executor) {
+  waits.clear();  // Some of these transactions may pass now.
+  for (const std::weak_ptr<Alarm>& waiter : std::exchange(waiters, {})) {
+    if (auto alarm = waiter.lock()) executor.Post([alarm = std::move(alarm)] { alarm->Ring(); });
+  }
+}
+
+bool Reservations::Update(const kvextpb::RangesRequest& request) {
   const kvextpb::Reservation& wanted = request.reservation();
   const Duration now = clock_.Now();
   MutexLock lock(mutex_);
   DropExpired(now);
-  if (entries_.size() == kReservationsMax && !entries_.contains(wanted.id())) return;
+  if (wanted.ttl_ms() == 0 && !entries_.contains(wanted.id())) return true;
+  if (now < closed_until_) {
+    if (request.start_version() == wanted.id())  // This is the first request of its transaction.
+      closed_until_ = std::min(closed_until_ + kClosedTimePerRefusal, now + kClosedTime);
+    return false;
+  }
+  const bool is_crowd = entries_.size() == kReservationsMax ||
+                        (entries_.size() >= kReservationsOfCrowd && waiting_ >= kWaitersOfCrowd);
+  if (is_crowd && !entries_.contains(wanted.id())) {
+    for (auto& [id, entry] : std::exchange(entries_, {})) entry.WakeWaiters(executor_);
+    is_empty_ = true;
+    closed_until_ = now + kClosedTime;
+    return false;
+  }
   size_t other_bytes = 0;
   for (const auto& [id, other] : entries_)
     other_bytes += id == wanted.id() ? 0 : other.keys.bytes();
@@ -73,11 +101,9 @@ void Reservations::Update(const kvextpb::RangesRequest& request) {
     if (other_bytes + entry.keys.bytes() >= kReservedBytesMax) break;
     entry.keys.Add(range.start_key(), range.end_key());
   }
-  entry.waits.clear();  // Some of these transactions may pass now.
-  for (const std::weak_ptr<Alarm>& waiter : std::exchange(entry.waiters, {})) {
-    if (auto alarm = waiter.lock()) executor_.Post([alarm = std::move(alarm)] { alarm->Ring(); });
-  }
+  entry.WakeWaiters(executor_);
   DropExpired(now);
+  return true;
 }
 
 void Reservations::List(kvextpb::LockWaitsResponse& response) {
@@ -105,8 +131,8 @@ void Reservations::List(kvextpb::LockWaitsResponse& response) {
   }
 }
 
-asio::awaitable<uint64_t> Reservations::Await(std::vector<std::string> keys, uint64_t start,
-                                              Duration timeout) {
+asio::awaitable<absl::StatusOr<uint64_t>> Reservations::Await(std::vector<std::string> keys,
+                                                              uint64_t start, Duration timeout) {
   const Duration deadline = clock_.Now() + timeout;
   while (true) {
     const Duration now = clock_.Now();
@@ -118,7 +144,12 @@ asio::awaitable<uint64_t> Reservations::Await(std::vector<std::string> keys, uin
       Entry* const obstacle = FindObstacle(keys, start);
       if (obstacle == nullptr) co_return 0;
       obstacle->NoteWait(start, keys, now, deadline);
-      if (now >= deadline || waiting_ >= kReservationWaitersMax) co_return obstacle->attempt;
+      if (now >= deadline) co_return obstacle->attempt;
+      if (waiting_ >= kReservationWaitersMax) {
+        co_return ServerIsOverloaded(
+            Concat("transaction ", obstacle->attempt, " has reserved one of the keys"),
+            std::chrono::duration_cast<std::chrono::milliseconds>(timeout));
+      }
       obstacle->waiters.push_back(alarm);
       pause = std::min(deadline, obstacle->expiry) - now;
       ++waiting_;

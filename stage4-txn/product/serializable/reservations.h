@@ -1,7 +1,11 @@
 // Reservations makes writers wait for older transactions that keep failing (kvextpb.Reservation).
 //
 // A transaction waits only for reservations from before its own, so these waits form no cycle. A
-// reservation only saves attempts. So the store may lose it, and ignores it if there are too many.
+// reservation only saves attempts. So the store may lose it.
+//
+// If there are too many, a crowd wants the same keys, and its transactions are not slow. Their
+// reservations would only add requests, and make snapshots wait until they are too old. So the
+// store then drops all of them, and takes none for some seconds.
 //
 // Thread-safety: safe.
 #pragma once
@@ -16,6 +20,7 @@
 
 #include <asio/awaitable.hpp>
 
+#include "absl/status/statusor.h"
 #include "common/base/mutex.h"
 #include "common/client/product/range_set.h"
 #include "common/env/clock.h"
@@ -29,14 +34,15 @@ class Reservations {
   // Both arguments must outlive this object.
   Reservations(const Clock& clock, Executor& executor) : clock_(clock), executor_(executor) {}
 
-  // Begins, renews or ends the reservation of `request`.
-  void Update(const kvextpb::RangesRequest& request);
+  // Begins, renews or ends the reservation of `request`. Returns false if it is not taken.
+  bool Update(const kvextpb::RangesRequest& request);
   // Adds the reservations and their waiters to `response`.
   void List(kvextpb::LockWaitsResponse& response);
 
   // These two methods implement SerializableExtension.
   bool empty() const { return is_empty_; }
-  asio::awaitable<uint64_t> Await(std::vector<std::string> keys, uint64_t start, Duration timeout);
+  asio::awaitable<absl::StatusOr<uint64_t>> Await(std::vector<std::string> keys, uint64_t start,
+                                                  Duration timeout);
 
  private:
   class Alarm;
@@ -50,6 +56,7 @@ class Reservations {
     // Notes that the transaction `start` has a request that waits until `deadline`.
     void NoteWait(uint64_t start, const std::vector<std::string>& wanted, Duration now,
                   Duration deadline);
+    void WakeWaiters(Executor& executor);
 
     uint64_t since = 0;
     uint64_t attempt = 0;  // the start timestamp of the running attempt
@@ -69,6 +76,7 @@ class Reservations {
   std::atomic<bool> is_empty_ = true;
   std::atomic<size_t> waiting_ = 0;
   Mutex mutex_;
+  Duration closed_until_ ABSL_GUARDED_BY(mutex_) = Duration::min();
   std::map<uint64_t, Entry> entries_ ABSL_GUARDED_BY(mutex_);  // by id
 };
 

@@ -67,7 +67,9 @@ SerializableCalls::Answer SerializableCalls::KvReserve(const kvextpb::RangesRequ
   kvextpb::RangesResponse response;
   TKV_CO_ASSIGN_OR_RETURN(*response.mutable_resume_key(),
                           CutAtRegionEnd(*reader, *part.mutable_ranges()));
-  reservations_.Update(part);
+  // The libraries of version 1.1 send no timeout, and would give up after an error.
+  if (!reservations_.Update(part) && request.context().timeout_ms() != 0)
+    *response.mutable_error() = RetryableError("too many transactions want reservations");
   co_return response;
 }
 

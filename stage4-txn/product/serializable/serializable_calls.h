@@ -42,8 +42,9 @@ class SerializableCalls final : public SerializableExtension {
       const kvrpcpb::Context& context, const kvrpcpb::PrewriteRequest& request,
       uint64_t commit) override;
   bool HasReservations() const override { return !reservations_.empty(); }
-  asio::awaitable<uint64_t> AwaitReservations(std::vector<std::string> keys, uint64_t start,
-                                              Duration timeout) override {
+  asio::awaitable<absl::StatusOr<uint64_t>> AwaitReservations(std::vector<std::string> keys,
+                                                              uint64_t start,
+                                                              Duration timeout) override {
     return reservations_.Await(std::move(keys), start, timeout);
   }
 

@@ -30,8 +30,10 @@ class SerializableExtension {
   virtual bool HasReservations() const = 0;
   // Waits until no older transaction than `start` has reserved one of `keys`, and returns 0. After
   // `timeout`, returns the start timestamp of such a transaction.
-  virtual asio::awaitable<uint64_t> AwaitReservations(std::vector<std::string> keys, uint64_t start,
-                                                      Duration timeout) = 0;
+  // Errors: "server is busy" with a backoff, if too many requests wait.
+  virtual asio::awaitable<absl::StatusOr<uint64_t>> AwaitReservations(std::vector<std::string> keys,
+                                                                      uint64_t start,
+                                                                      Duration timeout) = 0;
 };
 
 }  // namespace tinykv::txn

@@ -36,3 +36,19 @@ def test_a_store_learns_how_long_the_client_waits(connect):
     assert 0 < request.context.timeout_ms <= 2000
     assert request.context.region_id
     assert client.get("a") == b"1"
+
+
+def test_a_transaction_goes_on_without_a_reservation_that_the_store_refuses(db, connect):
+    def overwrite(txn):
+        txn.put("k", "own")
+        if len(attempts) < 7:
+            attempts.append(txn)
+            db.put("k", "other")
+
+    crowded = pb.RangesResponse(error=pb.KeyProblem(retryable="too many"))
+    client, attempts = connect(isolation="serializable"), []
+    network = Network(client)
+    network.rules["KvReserve"] = lambda _send: crowded.SerializeToString()
+    client.run(overwrite)
+    assert db.get("k") == b"own"
+    assert 1 <= network.calls.count("KvReserve") <= 2  # The second call ends the reservation.

@@ -89,10 +89,10 @@ class Job:
             raise reason from None
         await self.runtime.sleep(pause)
 
-    async def spread(self, seconds_max: float) -> None:
-        """Waits for a random time, which leaves half of the remaining time."""
-        longest = min(seconds_max, (self.timeout - self.elapsed) / 2)
-        await self.runtime.sleep(_RANDOM.uniform(0, max(longest, 0)))
+    async def spread(self, seconds_max: float, *, share: float) -> None:
+        """Waits for a random time, but at most for this share of the remaining time."""
+        longest = max(share * (self.timeout - self.elapsed), 0)
+        await self.runtime.sleep(min(_RANDOM.uniform(0, seconds_max), longest))
 
     async def pause_after(self, failure: Failure) -> None:
         """Does the same, but raises at once if no other attempt can succeed."""

@@ -23,6 +23,12 @@ _PAUSE_SECONDS_MAX = 0.02
 # If many clients want the same key, their attempts would slow the store down, and each one would
 # fail because of the time that it has taken. So such pauses grow with the time of a commit.
 _CROWDED_SECONDS_MAX = 3.0
+# A commit that needs several times this long to find its conflict has waited in a queue. If it
+# keeps failing, a crowd has filled the store, which is of no use until most of them stay away.
+_USUAL_COMMIT_SECONDS = 0.025
+_USUAL_SECONDS_PER_KEY = 0.001
+_CONFLICTS_OF_CROWD = 3
+_ABSENCE_SECONDS_MAX = 30.0
 _KEYS_OF_TURN_MAX = 64
 
 
@@ -81,6 +87,15 @@ class Retries:
             body_seconds = (txn.commit_began or end) - txn.began
             self._reservation.note_conflict(end - txn.began, body_seconds, txn.is_serializable)
         key = conflict.key if conflict.key in txn.keys() else None  # A read needs no turn.
+        crowded = min(self._conflicts**2 * commit_seconds, _CROWDED_SECONDS_MAX)
+        usual = _USUAL_COMMIT_SECONDS + len(txn.keys()) * _USUAL_SECONDS_PER_KEY
+        slowness = commit_seconds // usual
+        is_in_crowd = self._conflicts >= _CONFLICTS_OF_CROWD and slowness > 1
+        if is_in_crowd and not self._needed_reservation():
+            self._end_turn()  # Other transactions of this database must not wait for so long.
+            self._turn = None
+            longest = min(slowness * self._conflicts * crowded, _ABSENCE_SECONDS_MAX)
+            await job.spread(longest, share=1)
         if reservation := self._needed_reservation():
             used = [*txn.reads, *map(Range.of_key, txn.keys())]
             reservation.include(txn.timestamp, time.monotonic() - txn.began, used)
@@ -92,8 +107,8 @@ class Retries:
             self._turn = Turn(txn.cluster.turns, keys)
             txn.cluster.turns.join(self._turn)
             await job.runtime.wait_for(self._turn.has_come, job.timeout - job.elapsed)
-        elif (crowded := self._conflicts**2 * commit_seconds) > 2 * _PAUSE_SECONDS_MAX:
-            await job.spread(min(crowded, _CROWDED_SECONDS_MAX))
+        elif crowded > 2 * _PAUSE_SECONDS_MAX:
+            await job.spread(crowded, share=0.5)
         await job.pause(conflict, is_hasty=True, seconds_max=_PAUSE_SECONDS_MAX)
 
     def _needed_reservation(self) -> Reservation | None:

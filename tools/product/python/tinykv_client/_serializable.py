@@ -92,7 +92,7 @@ class Reservation:
     def __init__(self, cluster: Cluster) -> None:
         self.is_needed = False
         self._cluster = cluster
-        self._has_older_store = False
+        self._is_refused = False  # A store is too old, or has too many reservations.
         self._renewals = 0  # with the current _since
         self._conflicts = 0
         self._wasted_seconds = 0.0
@@ -121,7 +121,7 @@ class Reservation:
         is_often = self._conflicts >= _CONFLICTS_BEFORE_RESERVATION
         is_long = self._wasted_seconds >= _WASTED_SECONDS_BEFORE_RESERVATION
         is_starving = (is_often or is_long) if is_serializable else (is_often and is_long)
-        self.is_needed = is_starving and not self._has_older_store
+        self.is_needed = is_starving and not self._is_refused
         if body_seconds >= _RESERVED_SECONDS_MAX or self._seconds_in_vain >= _SECONDS_IN_VAIN_MAX:
             self.end()
 
@@ -146,7 +146,8 @@ class Reservation:
         ):
             self._since, self._since_time, self._renewals = start, now, 0
         self._renewed = now
-        await self._reserve(job, start)
+        if not self._is_refused:
+            await self._reserve(job, start)
         return start
 
     def end(self) -> None:
@@ -168,10 +169,10 @@ class Reservation:
         wanted = pb.Reservation(id=self._id, since=self._since, ttl_ms=int(self._ttl * 1000))
         try:
             await _send_reservation(self._cluster, job, self._keys, start, wanted)
-        except RefusedError as error:
-            if error.code is not Refusal.UNSUPPORTED:
+        except (ConflictError, RefusedError) as error:
+            if isinstance(error, RefusedError) and error.code is not Refusal.UNSUPPORTED:
                 raise
-            self._has_older_store, self.is_needed = True, False
+            self._is_refused, self.is_needed = True, False
 
 
 async def _send_reservation(
