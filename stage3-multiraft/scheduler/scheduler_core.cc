@@ -172,12 +172,13 @@ std::optional<Order> SchedulerCore::Begin(const RegionReport& region, Duration n
     const auto unless_banned = [this](const std::optional<Operator>& wish) {
       return wish && stores_.IsBanned(stores_.Get(wish->leader)) ? std::nullopt : wish;
     };
-    for (const MergePolicy* policy : {&options_.load_policy, &options_.merge_policy}) {
-      if (plan || !*policy) continue;
-      const std::optional<MergeAdvice> advice = (*policy)(*this, region, ids_, now);
-      if (advice && !unless_banned(advice->move)) return advice->order;
-      if (advice) plan = advice->move;
+    std::optional<MergeAdvice> advice;
+    if (!plan && options_.merge_policy) advice = options_.merge_policy(*this, region, ids_, now);
+    if (!plan && options_.load_policy) {
+      if (auto for_load = options_.load_policy(*this, region, ids_, now)) advice = for_load;
     }
+    if (advice && !unless_banned(advice->move)) return advice->order;
+    if (advice) plan = advice->move;
     if (!plan) {
       plan = unless_banned(BalanceRegion(region, stores_));
       // The region would have to leave that store again.

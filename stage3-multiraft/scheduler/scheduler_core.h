@@ -49,7 +49,7 @@ struct SchedulerOptions {
   // If a store loses a leadership without an order, or because it is busy, balancing gives it none
   // for this time. The time doubles if this soon happens again. The graders use no ban.
   Duration leader_ban{0};
-  // This policy sees the reports before the merge policy does. It splits and places busy regions.
+  // This policy splits and places busy regions. Its advice overrules that of the merge policy.
   MergePolicy load_policy = {};
 };
 

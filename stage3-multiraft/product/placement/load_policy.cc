@@ -27,7 +27,7 @@ using std::chrono::seconds;
 constexpr double kBusyUtilization = 0.1;
 constexpr double kBusyPart = 0.002;
 constexpr double kBusyWorkMin = 1000;
-// It stays busy until it has needed less than a fifth of this for some time.
+// It stays busy until one of these has been below a fifth for some time.
 constexpr double kStaysBusy = 0.2;
 constexpr Duration kBusyMemory = minutes(1);
 
@@ -155,6 +155,7 @@ class LoadPlanner {
     if (IsInRound() || now_ < next_round_ || busy_.empty()) return;
     if (groups_.empty()) FindGroups(core);
     plan_ = PlanLoad(SceneOf(core, working), /*may_split=*/!has_split);
+    if (!has_split) round_start_ = now_;
     if (has_split && !IsInRound()) Pause();
     if (!IsInRound()) return;
     round_end_ = now_ + (plan_.moves.empty() ? kSplitTimeMax : kMoveTimeMax);
@@ -207,7 +208,7 @@ class LoadPlanner {
   // Ends a round.
   void Pause() {
     const bool was_partial = std::exchange(plan_, {}).is_partial;
-    const bool follows_closely = !was_partial && now_ - next_round_ < minutes(1) + pause_;
+    const bool follows_closely = !was_partial && round_start_ - next_round_ < minutes(1) + pause_;
     pause_ = follows_closely ? std::clamp(2 * pause_, kMeasureTime, kRoundPauseMax) : kMeasureTime;
     measured_at_ = now_ + kMeasureTime;
     next_round_ = now_ + pause_;
@@ -223,12 +224,13 @@ class LoadPlanner {
       const double utilization = core.stores().Get(leader).stats.utilization();
       const double work = LeaderWorkOf(*region);
       const double part = utilization * work / std::max(store_work[leader], 1.0);
-      const double business = std::min(part / kBusyPart, work / kBusyWorkMin);
+      const double level =
+          std::min({utilization / kBusyUtilization, part / kBusyPart, work / kBusyWorkMin});
       const auto known = busy_.find(region->region().id());
       const bool is_new = known == busy_.end();
-      if (is_new && (business < 1 || utilization < kBusyUtilization)) continue;
+      if (is_new && level < 1) continue;
       Busy busy = is_new ? Busy() : known->second;
-      if (business >= kStaysBusy) busy.until = now_ + kBusyMemory;
+      if (level >= kStaysBusy) busy.until = now_ + kBusyMemory;
       const double weight = is_new ? 1 : 1.0 / looks_;
       busy.reads += weight * (static_cast<double>(region->work().reads()) - busy.reads);
       busy.writes += weight * (static_cast<double>(region->work().writes()) - busy.writes);
@@ -280,6 +282,7 @@ class LoadPlanner {
   int looks_ = 0;  // The averages have this many values.
 
   LoadPlan plan_;  // This is what the current round still has to do.
+  Duration round_start_{0};
   Duration round_end_{0};
   Duration pause_{0};
   Duration measured_at_{0};  // From this time on, the reports show the effect of the last round.

@@ -300,6 +300,17 @@ TEST_P(LoadPolicyTest, SplitsNoWrittenRegionOfAStoreWithCapacityToSpare) {
   EXPECT_EQ(cluster_.Run(600), 0);
 }
 
+TEST_P(LoadPolicyTest, LeavesRegionsToTheBalancingWhenOnlyATrickleRemains) {
+  cluster_.AddStores(3);
+  for (int i = 0; i < 6; ++i) cluster_.AddRegion({1, 2, 3}, {.reads = 0.1});
+  cluster_.Run(300);
+  cluster_.rate_max = 0.05 * LoadedCluster::kWorkOfProcessor;
+  cluster_.Run(120);
+  cluster_.AddStores(3);
+  cluster_.Run(120);
+  for (const auto& [id, store] : cluster_.core().stores().stores()) EXPECT_EQ(store.peers, 3u);
+}
+
 TEST_P(LoadPolicyTest, WaitsForTheEndOfAnUpgrade) {
   cluster_.AddStores(2);
   cluster_.AddStores(1, "", /*milliprocessors=*/0);
