@@ -44,8 +44,8 @@ class BidiStream final : public Rpc::StreamReactor {
       return Finish(ToGrpc(parsed));
     }
     // The first answer tells the client how long to wait for the others.
-    if (admission_ == nullptr || std::exchange(is_first_, false) ||
-        admission_->TryEnter(request_, ticket_)) {
+    const bool is_first = std::exchange(is_first_, false);
+    if (admission_ == nullptr || admission_->TryEnter(request_, ticket_) || is_first) {
       return StartCoroutine(executor_, Handle());
     }
     admission_->Wait(request_, *caller_, ticket_, [this](const absl::Status& status) {

@@ -148,6 +148,8 @@ class TwoQueues final : public Admission {
 
   void Leave(Ticket& ticket) override {
     if (!std::exchange(ticket.has_place, false)) return;
+    // The first request of a stream waits only inside gRPC, and Python's streams have no others.
+    if (Is(ticket, RequestKind::kTimestamp)) reads_.NoteWait(clock_.Now() - ticket.since);
     QueueOf(ticket).Leave(ticket.is_timed ? std::optional(ticket.since) : std::nullopt);
   }
 
