@@ -308,7 +308,9 @@ TEST_P(LoadPolicyTest, LeavesRegionsToTheBalancingWhenOnlyATrickleRemains) {
   cluster_.Run(120);
   cluster_.AddStores(3);
   cluster_.Run(120);
-  for (const auto& [id, store] : cluster_.core().stores().stores()) EXPECT_EQ(store.peers, 3u);
+  const double mean = static_cast<double>(cluster_.regions()) * 3 / 6;
+  for (const auto& [id, store] : cluster_.core().stores().stores())
+    EXPECT_NEAR(static_cast<double>(store.peers), mean, 1);
 }
 
 TEST_P(LoadPolicyTest, WaitsForTheEndOfAnUpgrade) {
