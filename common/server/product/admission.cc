@@ -81,7 +81,7 @@ class TwoQueues final : public Admission {
     if (kind == RequestKind::kWrite && !(HoldsUpOthers(request) && queue.UseBooking()))
       queue.TakePlace();
     if (kind == RequestKind::kLock && HoldsUpOthers(request)) return true;
-    if (kind == RequestKind::kLock) queue.Book();
+    if (kind == RequestKind::kLock) queue.BookPlace();
     Begin(ticket);
     return true;
   }

@@ -44,7 +44,7 @@ void AdmissionQueue::TakePlace() {
   if (running_++ == 0) progress_at_.store(clock_.Now(), std::memory_order_relaxed);
 }
 
-void AdmissionQueue::Book() {
+void AdmissionQueue::BookPlace() {
   MutexLock lock(mutex_);
   TakePlace();
   bookings_.push_back(clock_.Now());

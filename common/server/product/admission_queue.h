@@ -79,7 +79,7 @@ class AdmissionQueue {
   // Counts a request as running, even above the limit.
   void TakePlace();
   // Keeps a place for a later request. Call Tick() afterwards, as if a request were waiting.
-  void Book();
+  void BookPlace();
   // Turns a booked place into that of a running request. Returns false if there is none.
   bool UseBooking();
   // Ends a request that has a place, and starts waiting ones. If the request has succeeded, `began`

@@ -147,7 +147,7 @@ TEST_F(AdmissionQueueTest, OnlyALastingQueueIsAnOverload) {
 }
 
 TEST_F(AdmissionQueueTest, ABookedPlaceStaysTakenUntilItsRequestHasEnded) {
-  while (queue_.HasRoom()) queue_.Book();
+  while (queue_.HasRoom()) queue_.BookPlace();
   Wait("a");
   EXPECT_TRUE(queue_.UseBooking());
   EXPECT_TRUE(ends_.empty());
@@ -156,7 +156,7 @@ TEST_F(AdmissionQueueTest, ABookedPlaceStaysTakenUntilItsRequestHasEnded) {
 }
 
 TEST_F(AdmissionQueueTest, BookingsThatAreNeverUsedEndAndRaiseTheLimit) {
-  while (queue_.HasRoom()) queue_.Book();
+  while (queue_.HasRoom()) queue_.BookPlace();
   for (uint64_t i = 0; i < 3 * kLimit; ++i) Wait("a", {.place = Place::kBooked});
   clock_.Advance(milliseconds(200));
   EXPECT_TRUE(queue_.Tick());
