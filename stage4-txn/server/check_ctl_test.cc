@@ -1,4 +1,4 @@
-// This test runs `tinykv-ctl check` on three real servers with transactions.
+// This test runs `tinykv-ctl` on three real servers with transactions.
 #include <map>
 #include <memory>
 #include <string>
@@ -49,6 +49,15 @@ class CheckCtl : public TinyKvCtl {
                                                Local(FreePort())};
   std::map<int, std::unique_ptr<StoreProcess>> servers_;
 };
+
+// Two of the three servers are followers, which have never had a timestamp.
+TEST_F(CheckCtl, WritesThroughAnyOneAddress) {
+  StartAll();
+  for (const std::string& address : addresses_) {
+    const Result put = Run({"--address", address, "--deadline", "20s", "put", "city", address});
+    EXPECT_EQ(put.exit, 0) << put.err;
+  }
+}
 
 TEST_F(CheckCtl, FindsDamageThatTheStoreThenRepairs) {
   StartAll();

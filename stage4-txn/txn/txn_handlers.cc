@@ -63,6 +63,15 @@ absl::Status CheckKeyLength(const std::string& key, uint64_t bytes_max) {
 
 }  // namespace
 
+asio::awaitable<absl::Status> TxnHandlers::CheckTimestamp(const kvrpcpb::Context& context,
+                                                          uint64_t timestamp) {
+  const absl::Status checked = co_await future_.Check(timestamp);
+  if (!RegionErrorOf(checked)) co_return checked;
+  // In a group that is its own scheduler, a follower never gets a timestamp.
+  const auto reader = co_await storage().Reader(context);
+  co_return reader.ok() ? checked : reader.status();
+}
+
 asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> TxnHandlers::ReaderAt(
     const kvrpcpb::Context& context, KeyRange keys, uint64_t timestamp) {
   co_await commits_.WaitForRange(keys.start, keys.end, timestamp);
@@ -164,7 +173,7 @@ asio::awaitable<absl::Status> TxnHandlers::AdmitPrewriteRequest(
   }
   if (request.min_commit_ts() == kAfterAllCommits)
     co_return InvalidArgument("min_commit_ts is too large");
-  TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.start_version()));
+  TKV_CO_RETURN_IF_ERROR(co_await CheckTimestamp(request.context(), request.start_version()));
   if (serializable_extension_ == nullptr || !serializable_extension_->HasReservations()) {
     co_return absl::OkStatus();
   }
@@ -244,7 +253,7 @@ asio::awaitable<absl::StatusOr<DetailedPrewrite>> TxnHandlers::KvPrewriteInDetai
 asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> TxnHandlers::KvCommitInDetail(
     const kvrpcpb::CommitRequest& request, std::string* primary) {
   TKV_CO_RETURN_IF_ERROR(CheckCommit(request.start_version(), request.commit_version()));
-  TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.commit_version()));
+  TKV_CO_RETURN_IF_ERROR(co_await CheckTimestamp(request.context(), request.commit_version()));
   for (const std::string& key : request.keys()) TKV_CO_RETURN_IF_ERROR(CheckKey(key));
   std::optional<LockedKey> forbidding;
   bool has_primary = false;
@@ -287,7 +296,7 @@ asio::awaitable<absl::StatusOr<kvrpcpb::BatchRollbackResponse>> TxnHandlers::KvB
 
 asio::awaitable<absl::StatusOr<kvrpcpb::BatchRollbackResponse>> TxnHandlers::KvBatchRollbackIf(
     const kvrpcpb::BatchRollbackRequest& request, RollbackCondition is_allowed) {
-  TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.start_version()));
+  TKV_CO_RETURN_IF_ERROR(co_await CheckTimestamp(request.context(), request.start_version()));
   for (const std::string& key : request.keys()) TKV_CO_RETURN_IF_ERROR(CheckKey(key));
   const auto around = [&](const MvccReader& reader,
                           CommandRunner::Decide decide) -> absl::StatusOr<WriteSet> {
@@ -353,7 +362,7 @@ absl::StatusOr<WriteSet> TxnHandlers::KeepVersions(const MvccReader& reader, Wri
 
 asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> TxnHandlers::CheckAndResolveLock(
     const kvrpcpb::ResolveLockRequest& request) {
-  TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.commit_version()));
+  TKV_CO_RETURN_IF_ERROR(co_await CheckTimestamp(request.context(), request.commit_version()));
   if (locks_ != nullptr) {
     const uint64_t start = request.start_version();
     if (request.commit_version() != 0) {

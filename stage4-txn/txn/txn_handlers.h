@@ -156,10 +156,9 @@ class TxnHandlers final {
 
   // Errors: kInvalidArgument if `safe_point` is above that of the cluster.
   asio::awaitable<absl::Status> CheckSafePoint(uint64_t safe_point);
-  // Errors: those of TimestampLimit::Check().
-  asio::awaitable<absl::Status> CheckTimestamp(uint64_t timestamp) {
-    return future_.Check(timestamp);
-  }
+  // Errors: those of TimestampLimit::Check(). Instead of "server is busy", a store that does not
+  // lead the region gives the error of Storage::Reader(), which tells the client where to go.
+  asio::awaitable<absl::Status> CheckTimestamp(const kvrpcpb::Context& context, uint64_t timestamp);
   // Refuses to lock keys for a transaction whose records may be gone. REQUIRES: the reader is open.
   absl::Status CheckLockAt(uint64_t start) const;
   // Returns OK if a transaction that began at `start` can commit at `commit`. Errors:

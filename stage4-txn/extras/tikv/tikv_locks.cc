@@ -103,7 +103,8 @@ ResolveAnswer ResolveVerified(TxnHandlers& handlers, const StatusHandler& ask_pr
   const uint64_t start = request.start_version();
   if (request.commit_version() != 0) {
     if (keys.empty()) co_return co_await handlers.CheckAndResolveLock(request);
-    TKV_CO_RETURN_IF_ERROR(co_await handlers.CheckTimestamp(request.commit_version()));
+    TKV_CO_RETURN_IF_ERROR(
+        co_await handlers.CheckTimestamp(request.context(), request.commit_version()));
     TKV_CO_RETURN_IF_ERROR(TxnHandlers::CheckCommit(start, request.commit_version()));
   }
   TKV_CO_ASSIGN_OR_RETURN(auto opened, co_await handlers.storage().Reader(request.context()));

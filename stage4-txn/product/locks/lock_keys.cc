@@ -271,7 +271,7 @@ PessimisticLocks::Answer<lockpb::PessimisticLockResponse> PessimisticLocks::Wait
   const Duration format_deadline = since + std::chrono::milliseconds(kWaitMillisMax);
   TKV_CO_RETURN_IF_ERROR(co_await AwaitFormat(format_deadline));
   const uint64_t newest = std::max(request.start_version(), request.for_update_ts());
-  TKV_CO_RETURN_IF_ERROR(co_await handlers_.CheckTimestamp(newest));
+  TKV_CO_RETURN_IF_ERROR(co_await handlers_.CheckTimestamp(request.context(), newest));
 
   const auto decide = [&](const MvccReader&) -> absl::StatusOr<WriteSet> {
     TKV_RETURN_IF_ERROR(handlers_.CheckLockAt(request.start_version()));

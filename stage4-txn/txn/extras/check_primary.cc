@@ -170,7 +170,7 @@ asio::awaitable<absl::StatusOr<kvrpcpb::CheckTxnStatusResponse>> TxnHandlers::Kv
 asio::awaitable<absl::StatusOr<DetailedTxnStatus>> TxnHandlers::KvCheckTxnStatusInDetail(
     const kvrpcpb::CheckTxnStatusRequest& request, StatusProtocol protocol) {
   TKV_CO_RETURN_IF_ERROR(CheckKey(request.primary_key()));
-  TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.lock_ts()));
+  TKV_CO_RETURN_IF_ERROR(co_await CheckTimestamp(request.context(), request.lock_ts()));
   uint64_t caller = request.caller_start_ts();
   if (caller != 0 && caller != kAfterAllCommits) {
     const absl::Status checked = co_await future_.Check(caller);
