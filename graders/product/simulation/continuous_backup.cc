@@ -29,8 +29,7 @@ void CopyNewFiles(Cluster& cluster, FileSystem& source, const std::string& from,
     if (!content.ok()) {
       CopyNewFiles(cluster, source, JoinPath(from, name), path);
     } else if (!own.Exists(path)) {
-      TKV_CHECK(own.Create(path + ".tmp").value()->Append(*content).ok());
-      TKV_CHECK(own.Rename(path + ".tmp", path).ok());
+      TKV_CHECK(WriteFileAtomically(own, path, *content).ok());
       Rest(cluster, std::chrono::milliseconds(20));
     } else if (*content != ReadFile(own, path).value()) {
       Found("the finished file ", path, " has changed");
@@ -59,7 +58,7 @@ absl::StatusOr<ctl::backup::Catalog> ContinuousBackup::Copy() {
 }
 
 void ContinuousBackup::End() {
-  is_ending_ = true;
+  is_ending_ = is_spared_ = true;
   Thread::Await([this] { return auditor_.has_returned(); });
   is_over_ = true;
   // The command ends when its backup is removed.
@@ -89,7 +88,7 @@ void ContinuousBackup::Disturb() {
   Disk& disk = follower_.disk();
   while (true) {
     Rest(cluster_, std::chrono::seconds(20));
-    if (is_ending_) return;
+    if (is_spared_) return;
     if (random.OneIn(2)) break;
     const auto space = disk.space();
     disk.SetCapacity(space.capacity - space.free + random.Uniform(64 << 10));

@@ -27,6 +27,8 @@ class ContinuousBackup {
   // Brings the copy on the calling thread's machine up to date, as rsync does. Blocks.
   absl::StatusOr<ctl::backup::Catalog> Copy();
 
+  // Ends the restarts and the full disks. After each of them, a backlog is read from its start.
+  void Spare() { is_spared_ = true; }
   // Waits until the backup has reached the present and is intact, and then ends it for good.
   void End();
 
@@ -42,6 +44,7 @@ class ContinuousBackup {
 
   Cluster& cluster_;
   const bool has_short_hold_;  // A collection can then pass the backup.
+  bool is_spared_ = false;
   bool is_ending_ = false;
   bool is_over_ = false;
   std::map<uint64_t, Pairs> snapshots_;
