@@ -136,7 +136,9 @@ std::optional<Order> SchedulerCore::Continue(const RegionReport& region, Duratio
   const Operator& plan = running->second.plan;
   const Step step = NextStep(plan, region);
   const bool is_finished = step.kind == Step::Kind::kDone;
-  if (is_finished || step.kind == Step::Kind::kObsolete || !CanContinue(region, plan)) {
+  const bool is_banned = running->second.can_wait && stores_.IsBanned(stores_.Get(plan.leader));
+  if (is_finished || step.kind == Step::Kind::kObsolete || is_banned ||
+      !CanContinue(region, plan)) {
     End(region.region().id(), is_finished, now);
     return std::nullopt;
   }
@@ -163,12 +165,13 @@ bool SchedulerCore::CanContinue(const RegionReport& region, const Operator& plan
 std::optional<Order> SchedulerCore::Begin(const RegionReport& region, Duration now) {
   size_t operators_max = options_.operators_per_store_max;
   std::optional<Operator> plan = RepairRegion(region, options_.replicas, stores_);
+  bool can_wait = false;
   if (!plan && IsHealthy(region, stores_)) {
     operators_max /= 2;
     plan = ContinueToMove(region);
     if (!plan) plan = LeaveFullStore(region, stores_);
     if (!plan) plan = ContinueToScatter(region);
-    // The other plans can wait until a ban ends.
+    can_wait = !plan;  // The other plans can wait until a ban ends.
     const auto unless_banned = [this](const std::optional<Operator>& wish) {
       return wish && stores_.IsBanned(stores_.Get(wish->leader)) ? std::nullopt : wish;
     };
@@ -196,7 +199,7 @@ std::optional<Order> SchedulerCore::Begin(const RegionReport& region, Duration n
   const Step first = NextStep(*plan, region);
   if (first.kind != Step::Kind::kOrder) return std::nullopt;
   operators_[region.region().id()] = {
-      .plan = *plan, .leader = region.leader().store_id(), .began = now};
+      .plan = *plan, .leader = region.leader().store_id(), .began = now, .can_wait = can_wait};
   stores_.Count(region, &*plan);
   return first.order;
 }

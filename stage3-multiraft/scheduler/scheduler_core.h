@@ -90,6 +90,7 @@ class SchedulerCore {
     Operator plan;
     StoreId leader;  // the store that led the region at the start
     Duration began;
+    bool can_wait = false;  // It only balances or prepares a merge, so it respects bans.
   };
 
   const RegionTree& regions() const { return regions_; }

@@ -129,6 +129,30 @@ TEST(LeaderBan, AStoreGetsNoLeadershipBackForATimeThatDoubles) {
   EXPECT_EQ(lose_leadership(false), minutes(1));
 }
 
+TEST(LeaderBan, EndsTheBalancingThatHasBegun) {
+  IdRange ids(1000);
+  SchedulerCore core({.leader_ban = minutes(1)}, ids);
+  core.SetReplicas(2);
+  for (const StoreId store : {1, 2}) {
+    core.SetStore(RecordOf(store), {});
+    ASSERT_TRUE(core.OnStoreReport(StatsOf(store), {}).ok());
+  }
+  const auto has_order = [&](RegionId id, StoreId leader, uint64_t term) {
+    const RegionReport region = ReportOf({.id = id,
+                                          .start = id == 1 ? "" : Concat(id),
+                                          .end = id == 4 ? "" : Concat(id + 1),
+                                          .term = term,
+                                          .stores = {1, 2},
+                                          .leader = leader});
+    return core.OnRegionReport(region, {}).value().has_value();
+  };
+  has_order(1, /*leader=*/1, /*term=*/10);
+  RegionId moving = 2;
+  while (!has_order(moving, /*leader=*/2, /*term=*/10)) ASSERT_LE(++moving, 4u);
+  has_order(1, /*leader=*/2, /*term=*/11);
+  EXPECT_FALSE(has_order(moving, /*leader=*/2, /*term=*/10));
+}
+
 TEST_F(SchedulerCoreTest, RefusesARegionWithoutKeys) {
   for (const char* end : {"a", "g"}) {
     const auto order = core_.OnRegionReport(ReportOf({.start = "g", .end = end}), now_);
