@@ -129,6 +129,8 @@ class Store {
 
   // Returns all peers. REQUIRES: same as peer().
   const Peers& peers() const { return peers_; }
+  // Returns what this store has heard from the others. REQUIRES: same as peer().
+  const StoreWatch& watch() const { return watch_; }
 
   // Calls `look` with all peers, on the store's actor.
   void Inspect(absl::AnyInvocable<void(const Peers&)> look);

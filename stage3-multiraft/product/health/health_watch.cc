@@ -192,13 +192,26 @@ void HealthWatch::NoteElectionTimeouts(const HealthMap& heard) {
   }
 }
 
+// A stream can look open although it delivers nothing. Between two followers, only the heartbeats
+// of the stores show this. A server whose work is stuck sends none, but has a finding of its own.
+bool HealthWatch::MissesHeartbeatsOf(const carepb::Health& other) const {
+  const uint64_t silent_ms = std::min<uint64_t>(
+      replicas_.SilentTicksOf(other.server().id()) * parts_.config.raft.tick_ms, other.awake_ms());
+  return std::cmp_greater(silent_ms, kStallMax.count()) &&
+         silent_ms > SettingOf(other, carepb::Setting::ELECTION_TIMEOUT) &&
+         other.stopped().empty() && !IsStalled(other);
+}
+
 void HealthWatch::Greet(bool only_new) {
+  const HealthMap heard = neighbours_.Heard();
   std::map<ServerId, Neighbours::Target> targets = parts_.targets();
   targets.erase({parts_.is_scheduler, parts_.check.store.id()});
   bool has_broken_stream = false;
   for (auto& [server, target] : targets) {
     if (server.is_scheduler != parts_.is_scheduler) continue;
-    target.has_broken_stream = parts_.transport.IsUnreachable(server.id);
+    const auto other = heard.find(server);
+    target.has_broken_stream = parts_.transport.IsUnreachable(server.id) ||
+                               (other != heard.end() && MissesHeartbeatsOf(other->second));
     has_broken_stream = has_broken_stream || target.has_broken_stream;
   }
   if (has_broken_stream) parts_.transport.Greet();  // A stream opens again only for a message.

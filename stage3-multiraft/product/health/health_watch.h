@@ -70,6 +70,7 @@ class HealthWatch {
   void Round(Executor& rounds);
   carepb::Health Measure(const HealthMap& heard);
   void NoteElectionTimeouts(const HealthMap& heard);
+  bool MissesHeartbeatsOf(const carepb::Health& other) const;
   void Greet(bool only_new);
   // Returns the ranks of the servers that have been fitter than this one for long enough.
   std::map<StoreId, int> FindSuccessors(const carepb::Health& health, const HealthMap& heard);

@@ -97,10 +97,12 @@ std::vector<Wait> ReplicaWaits::Look(const std::vector<Backlog>& backlogs, Durat
   return result;
 }
 
-void StoreWaits::LookAt(const raftstore::Peers& peers, Duration now, Shared& shared) {
+void StoreWaits::LookAt(const raftstore::Store& store, Duration now, Shared& shared) {
   Look look = {.at = now};
+  for (const StoreId other : store.watch().stores())
+    look.silent_ticks[other] = store.watch().TicksSince(other);
   std::vector<Backlog> backlogs;
-  for (const auto& [region, peer] : peers) {
+  for (const auto& [region, peer] : store.peers()) {
     const raft::RaftLog& log = peer->core().log();
     const raft::Index applied = peer->applied().index;
     if (applied < log.committed())
@@ -117,10 +119,18 @@ void StoreWaits::LookAt(const raftstore::Peers& peers, Duration now, Shared& sha
   shared.is_asked = false;
 }
 
+uint64_t StoreWaits::SilentTicksOf(StoreId store) const {
+  MutexLock lock(shared_->mutex);
+  const Look& look = shared_->last;
+  const auto found = look.silent_ticks.find(store);
+  const bool is_known = found != look.silent_ticks.end() && clock_.Now() - look.at <= kLookAgeMax;
+  return is_known ? found->second : 0;
+}
+
 void StoreWaits::AddTo(Facts& facts) {
   if (!shared_->is_asked.exchange(true)) {
-    store_.Inspect([shared = shared_, &clock = clock_](const raftstore::Peers& peers) {
-      LookAt(peers, clock.Now(), *shared);
+    store_.Inspect([shared = shared_, &store = store_, &clock = clock_](const raftstore::Peers&) {
+      LookAt(store, clock.Now(), *shared);
     });
   }
   Look look;

@@ -64,6 +64,8 @@ class StoreWaits {
 
   // Adds what the last look has found, and asks for the next one. Call this once per second.
   void AddTo(Facts& facts);
+  // Returns for how many ticks the heartbeats of another store were missing at the last look.
+  uint64_t SilentTicksOf(StoreId store) const;
 
  private:
   struct Look {
@@ -72,6 +74,7 @@ class StoreWaits {
     std::vector<uint64_t> regions = {};  // of the replicas that have data
     bool installs_snapshot = false;
     uint64_t entries_of_learners = 0;
+    std::map<StoreId, uint64_t> silent_ticks = {};
   };
   // The actor may use this when the object is gone.
   struct Shared {
@@ -81,7 +84,7 @@ class StoreWaits {
     Look last ABSL_GUARDED_BY(mutex);
   };
 
-  static void LookAt(const raftstore::Peers& peers, Duration now, Shared& shared);
+  static void LookAt(const raftstore::Store& store, Duration now, Shared& shared);
 
   raftstore::Store& store_;
   const GrpcTransport& transport_;
