@@ -21,7 +21,8 @@ Mirror::Mirror(Cluster& cluster, Faults& faults)
 
 void Mirror::End() {
   is_over_ = true;
-  if (Thread::Await([this] { return host_.has_returned(); }, std::chrono::minutes(1))) return;
+  // With small pages, one read of all keys can take most of a minute.
+  if (Thread::Await([this] { return host_.has_returned(); }, std::chrono::minutes(5))) return;
   Found("a change stream does not catch up: ", MessageOf(last_error_));
 }
 

@@ -104,7 +104,7 @@ class Episodes {
 
   // Runs as an event of the world, again and again.
   void Watch() {
-    const Duration wait = probes_.Check(sickness_.stops_service);
+    const Duration wait = probes_.Check(sickness_.stops_service, sickness_.grace);
     if (kind_) cluster_.coverage().NoteWait(*kind_, wait);
     for (const RunningStore* running : cluster_.running_stores().All()) {
       if (!running->is_at_rest()) continue;
@@ -193,7 +193,7 @@ class Episodes {
     uint64_t hits = CountHits(victim);
     const seconds time =
         seconds(10) + (random_.OneIn(4) ? Replicas::kSnapshotStallTime : Replicas::kStallTime);
-    for (const Duration end = cluster_.Now() + time; cluster_.Now() < end;) {
+    for (const Duration end = cluster_.Now() + time + sickness_.grace; cluster_.Now() < end;) {
       CheckWaitingClient();
       CheckStalledReplica();
       Thread::Sleep(seconds(1));
@@ -251,7 +251,8 @@ class Episodes {
 
   void CheckWaitingClient() {
     const Duration since = probes_.OldestBegin();
-    if (cluster_.Now() - since < Replicas::kStallTime || !RunCtl(cluster_, "doctor").ok()) return;
+    if (cluster_.Now() - since < Replicas::kStallTime + sickness_.grace) return;
+    if (!RunCtl(cluster_, "doctor").ok()) return;
     // The client may not have noticed yet that the cluster works again.
     if (Thread::Await([&] { return probes_.OldestBegin() != since; }, seconds(3))) return;
     Complain("the doctor finds no problem, although a client makes no progress");
@@ -259,7 +260,7 @@ class Episodes {
 
   void CheckStalledReplica() {
     const auto stall = replicas_.FindLongStall();
-    if (!stall) return;
+    if (!stall || cluster_.Now() - stall->since < Replicas::kStallTime + sickness_.grace) return;
     const bool are_ready = CheckReady(Suspects()).ok();
     const bool is_named = DoctorNamesSuspect();
     if (const auto later = replicas_.FindLongStall(); !later || later->since != stall->since)

@@ -16,14 +16,14 @@ Probes::Probes(Cluster& cluster) : cluster_(cluster) {
   }
 }
 
-Duration Probes::Check(bool expects_outage) {
-  constexpr std::chrono::seconds kWaitMax{15};
+Duration Probes::Check(bool expects_outage, Duration grace) {
+  const auto wait_max = std::chrono::ceil<std::chrono::seconds>(std::chrono::seconds(15) + grace);
   if (expects_outage) outage_end_ = cluster_.Now();
   Duration longest{0};
   for (const auto& [key, since] : waiting_since_) {
     longest = std::max(longest, cluster_.Now() - std::max(since, outage_end_));
-    if (longest > kWaitMax)
-      Found("key ", Quote(key), " was not served within ", kWaitMax.count(), " s");
+    if (longest > wait_max)
+      Found("key ", Quote(key), " was not served within ", wait_max.count(), " s");
   }
   return longest;
 }

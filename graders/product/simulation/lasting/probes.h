@@ -23,7 +23,7 @@ class Probes {
 
   // Ends the simulation if a client has waited for too long. Otherwise returns the longest wait.
   // Call this often. The time in which an outage is expected does not count.
-  Duration Check(bool expects_outage);
+  Duration Check(bool expects_outage, Duration grace);
   // Returns when the oldest unfinished increment began, or the present time if there is none.
   Duration OldestBegin() const;
 

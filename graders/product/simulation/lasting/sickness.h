@@ -25,6 +25,7 @@ struct Sickness {
   // The truth about this fault is not known beforehand. Only its effects say what must hold.
   bool is_judged_by_effects = false;
   bool hits_clients = false;  // No server can see that.
+  Duration grace = {};        // The servers need so much longer to notice it.
   std::function<void()> heal = [] {};
 };
 
