@@ -193,13 +193,16 @@ void HealthWatch::NoteElectionTimeouts(const HealthMap& heard) {
 }
 
 // A stream can look open although it delivers nothing. Between two followers, only the heartbeats
-// of the stores show this. A server whose work is stuck sends none, but has a finding of its own.
+// of the stores show this. If work is waiting, its finding says better which end is to blame.
 bool HealthWatch::MissesHeartbeatsOf(const carepb::Health& other) const {
   const uint64_t silent_ms = std::min<uint64_t>(
       replicas_.SilentTicksOf(other.server().id()) * parts_.config.raft.tick_ms, other.awake_ms());
+  const auto works = [](const carepb::Health& end) {
+    return end.stopped().empty() && !IsStalled(end) && end.waits_for_followers().empty();
+  };
   return std::cmp_greater(silent_ms, kStallMax.count()) &&
-         silent_ms > SettingOf(other, carepb::Setting::ELECTION_TIMEOUT) &&
-         other.stopped().empty() && !IsStalled(other);
+         silent_ms > SettingOf(other, carepb::Setting::ELECTION_TIMEOUT) && works(other) &&
+         works(own());
 }
 
 void HealthWatch::Greet(bool only_new) {
