@@ -63,18 +63,23 @@ class TxnParts {
                                                         const RawAccess::Parts& raw) {
     // The store is a client of its own cluster. It needs this to delete old versions.
     auto timers = MakeThreadExecutor({.threads = 1, .name = "client-timers"});
+    auto limit = std::make_unique<TimeLimit>();
     TKV_ASSIGN_OR_RETURN(auto cluster, GrpcCluster::Open({.address = AddressOf(parts.config),
                                                           .credentials = parts.server.credentials(),
                                                           .deadline = kDeadline,
                                                           .clock = &SystemClock(),
-                                                          .executor = timers.get()}));
-    return std::make_unique<TxnParts>(parts, raw, std::move(timers), std::move(cluster));
+                                                          .executor = timers.get(),
+                                                          .time_limit = limit.get()}));
+    return std::make_unique<TxnParts>(parts, raw, std::move(timers), std::move(limit),
+                                      std::move(cluster));
   }
 
   TxnParts(const txn::StoreParts& parts, const RawAccess::Parts& raw,
-           std::unique_ptr<Executor> timers, std::unique_ptr<Cluster> cluster)
+           std::unique_ptr<Executor> timers, std::unique_ptr<TimeLimit> limit,
+           std::unique_ptr<Cluster> cluster)
       : parts_(parts),
         timers_(std::move(timers)),
+        limit_(std::move(limit)),
         cluster_(std::move(cluster)),
         database_(*cluster_, SystemClock(), *timers_, {}),
         storages_(txn::MakeStorageChain(parts)),
@@ -114,6 +119,8 @@ class TxnParts {
   // Stores what only a leader's memory has. Returns the rest of `timeout`, at least about half.
   Duration PrepareStop(Duration timeout) {
     const Duration deadline = SystemClock().Now() + timeout;
+    // The store soon refuses its own calls, too. Their retries must not delay the stop.
+    limit_->set_end(deadline + timeout);
 #ifdef TINYKV_PRODUCT
     txn::StoreLocks::Drain(handlers_, *timers_, timeout / 2);
 #endif
@@ -174,6 +181,7 @@ class TxnParts {
   const txn::StoreParts parts_;
   const ServerConfig& config_ = parts_.config;
   const std::unique_ptr<Executor> timers_;
+  const std::unique_ptr<TimeLimit> limit_;
   const std::unique_ptr<Cluster> cluster_;
   Database database_;
 #ifdef TINYKV_PRODUCT
