@@ -147,6 +147,10 @@ class Run {
     const auto merge = [&] {
       // Without automatic collection, the last old versions can keep the regions too large.
       if (plan_.manual_gc && cluster_.Now() > late) TKV_RETURN_IF_ERROR(FreeSpace());
+      // The scheduler counts a region as at least 1 MiB, so a small disk may take no further one.
+      if (cluster_.Now() > late) {
+        for (Host* store : cluster_.stores()) store->disk().SetCapacity(Disk::kUsualBytes);
+      }
       return CheckMerges(cluster_);
     };
     if (plan_.Has(Feature::kMerge)) Reach("merge", merge);
