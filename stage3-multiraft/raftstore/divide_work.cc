@@ -11,7 +11,7 @@ namespace {
 constexpr double kBusierPartMax = 0.75;
 // After the split, each side does this multiple of the work of a write that crosses the key.
 constexpr double kCostOfCrossing = 1.5;
-// To avoid that 1 % of the work crosses the key, one side may get this many percent more.
+// One side may get this many percent more work if 1 % less of it then crosses the key.
 constexpr double kDislikeOfCrossing = 10;
 
 // WorkByKey returns the work of all reads or all writes whose first or last key is below a key.

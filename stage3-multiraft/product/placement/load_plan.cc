@@ -174,7 +174,7 @@ class Layout {
       if (more > 0 && work / store.processors >= stores_.at(busiest).load()) return 0;
       gain += (store.work * store.work - work * work) / store.processors;
     }
-    // Of two equal moves, the one with fewer copies is better.
+    // A move with fewer copies is better than another one with the same gain.
     return gain / (1 + 0.1 * static_cast<double>(affected.size() - next.size()));
   }
 
