@@ -120,11 +120,11 @@ void StoreWaits::LookAt(const raftstore::Store& store, Duration now, Shared& sha
 }
 
 uint64_t StoreWaits::SilentTicksOf(StoreId store) const {
-  MutexLock lock(shared_->mutex);
-  const Look& look = shared_->last;
-  const auto found = look.silent_ticks.find(store);
-  const bool is_known = found != look.silent_ticks.end() && clock_.Now() - look.at <= kLookAgeMax;
-  return is_known ? found->second : 0;
+  Shared& shared = *shared_;
+  MutexLock lock(shared.mutex);
+  if (clock_.Now() - shared.last.at > kLookAgeMax) return 0;
+  const auto found = shared.last.silent_ticks.find(store);
+  return found == shared.last.silent_ticks.end() ? 0 : found->second;
 }
 
 void StoreWaits::AddTo(Facts& facts) {

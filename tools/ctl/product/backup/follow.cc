@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "common/base/limit.h"
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "common/storage/timestamp.h"
