@@ -170,7 +170,8 @@ class Connection::Operation {
       return Finish(Unavailable("the keys belong to several regions"));
     }
     // An attempt that begins just before the deadline would only make the result unknown.
-    const Duration wait_max = remaining - connection_.options_.deadline / 3;
+    const Duration wait_max =
+        remaining - std::min(connection_.options_.deadline, schedule_.end() - begin_) / 3;
     const auto on_turn = [this](const absl::Status& status) { OnTurn(status); };
     if (turn_.store != nullptr ||
         connection_.shortcuts_->TakeTurn(*place_->store, request_, wait_max, turn_, on_turn)) {

@@ -14,6 +14,7 @@
 #include <grpcpp/client_context.h>
 #include <grpcpp/support/status.h>
 
+#include "absl/functional/any_invocable.h"
 #include "common/client/cluster_routes.h"
 #include "common/env/executor.h"
 
@@ -35,7 +36,7 @@ class Shortcuts {
     bool is_for_lock = false;
     Duration wait = {};  // for this turn
   };
-  using OnTurn = std::function<void(const absl::Status&)>;
+  using OnTurn = absl::AnyInvocable<void(absl::Status)>;
 
   // `routes` must outlive the result.
   static std::unique_ptr<Shortcuts> Make(const ClientOptions& options, ClusterRoutes& routes);
@@ -52,9 +53,10 @@ class Shortcuts {
   virtual void EndTurn(Turn&, const absl::Status& /*result*/) {}
 
   // Returns whether so many requests wait for their turns that a new transaction should wait before
-  // it takes its snapshot, which would only grow old. AwaitRoom() then calls `done`, on any thread.
+  // it takes its snapshot, which would only grow old. AwaitRoom() then calls OnTurn on any thread,
+  // with OK or with "server is busy".
   virtual bool IsBackedUp() const { return false; }
-  virtual void AwaitRoom(Duration /*wait_max*/, Task done) { done(); }
+  virtual void AwaitRoom(Duration /*wait_max*/, OnTurn done) { done(absl::OkStatus()); }
 
   // Sends a call together with others. Returns false if it needs an rpc of its own.
   virtual bool Send(const StoreRoute&, Call) { return false; }

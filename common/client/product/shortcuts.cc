@@ -84,7 +84,7 @@ class AllShortcuts final : public Shortcuts {
 
   bool IsBackedUp() const override { return throttle_.IsBackedUp(); }
 
-  void AwaitRoom(Duration wait_max, Task done) override {
+  void AwaitRoom(Duration wait_max, OnTurn done) override {
     throttle_.AwaitRoom(wait_max, std::move(done));
   }
 

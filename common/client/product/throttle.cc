@@ -25,12 +25,15 @@ constexpr uint64_t kSpareLocks = 16;
 constexpr Duration kRefusalMemory = std::chrono::seconds(3);
 // While so many requests wait, new transactions are held back.
 constexpr Limit<size_t> kBacklogMax = {"requests that wait before transactions do", 1000, 16};
+// A transaction that was held for long may begin until the backlog is this many times as large.
+constexpr size_t kLateBacklogFactor = 2;
 // The requests for a store that is silent for this time must not stop those for other stores.
 constexpr Duration kSilenceMax = std::chrono::seconds(1);
 constexpr Duration kTickInterval = std::chrono::milliseconds(50);
 
-absl::Status NotSent(const StoreRoute& store, const char* reason) {
-  return Annotate(ServerIsBusy(reason), store.address);
+absl::Status NotSent(const StoreRoute& store) {
+  return Annotate(ServerIsOverloaded("it is overloaded, so the request was not sent"),
+                  store.address);
 }
 
 }  // namespace
@@ -43,7 +46,9 @@ bool Throttle::TakeTurn(const StoreRoute& store, const Message& request, Duratio
   MutexLock lock(mutex_);
   const Key key = {store.place, turn.is_for_lock};
   Window& window = windows_[key];
-  if ((window.waiters.empty() && HasRoom(key)) || HoldsUpOthers(request)) {
+  const bool has_room = window.waiters.empty() && HasRoom(key);
+  const bool is_late = wait_max < Duration::zero() && (is_ticking_ || window.size < kWindowMax);
+  if ((has_room && !is_late) || HoldsUpOthers(request)) {
     ++window.sent;
     turn.store = &store;
     return true;
@@ -81,9 +86,10 @@ void Throttle::EndTurn(Shortcuts::Turn& turn, const absl::Status& result) {
   if (is_backed_up_) Release(1);  // Each transaction needs at least one turn.
 }
 
-void Throttle::AwaitRoom(Duration wait_max, Task done) {
+void Throttle::AwaitRoom(Duration wait_max, Shortcuts::OnTurn done) {
+  const Duration now = clock_.Now();
   MutexLock lock(mutex_);
-  held_.push_back({clock_.Now() + wait_max, std::move(done)});
+  held_.push_back({now + wait_max / 3 * 2, now + wait_max, std::move(done)});
   TickLater();
 }
 
@@ -106,6 +112,7 @@ bool Throttle::HasRoom(Key key) {
 void Throttle::Wake(Key key) {
   for (bool is_first = true;; is_first = false) {
     Waiter next;
+    Duration wait = {};
     {
       MutexLock lock(mutex_);
       Window& window = windows_[key];
@@ -114,35 +121,45 @@ void Throttle::Wake(Key key) {
       if (!window.is_waking) return;
       auto first = window.waiters.extract(window.waiters.begin());
       next = std::move(first.mapped());
-      ++window.sent;
+      wait = clock_.Now() - next.since;
+      if (wait < next.wait_max) {
+        ++window.sent;
+        next.turn->store = next.store;
+        next.turn->wait = wait;
+      }
     }
-    next.turn->store = next.store;
-    next.turn->wait = clock_.Now() - next.since;
-    next.done(absl::OkStatus());
+    next.done(wait < next.wait_max ? absl::OkStatus() : NotSent(*next.store));
   }
 }
 
-size_t Throttle::FreeBacklog(Duration now) const {
-  size_t free = kBacklogMax;
+size_t Throttle::Backlog(Duration now) const {
+  size_t backlog = 0;
   for (const auto& [key, window] : windows_) {
-    if (now - window.answered_at < kSilenceMax) free -= std::min(free, window.waiters.size());
+    if (now - window.answered_at < kSilenceMax) backlog += window.waiters.size();
   }
-  return free;
+  return backlog;
 }
 
 void Throttle::Release(size_t count) {
   const Duration now = clock_.Now();
-  std::vector<Task> released;
+  std::vector<Shortcuts::OnTurn> released;
+  std::vector<Shortcuts::OnTurn> refused;
   {
     MutexLock lock(mutex_);
-    const size_t free = FreeBacklog(now);
-    count = std::min(count, free);
-    for (; !held_.empty() && (released.size() < count || held_.front().until <= now);
-         held_.pop_front())
-      released.push_back(std::move(held_.front().done));
-    is_backed_up_ = free == 0 || !held_.empty();
+    const size_t backlog = Backlog(now);
+    for (; !held_.empty(); held_.pop_front()) {
+      Held& first = held_.front();
+      const size_t limit = kBacklogMax * (now < first.late_at ? 1 : kLateBacklogFactor);
+      const bool begins = released.size() < count && backlog + released.size() < limit;
+      if (!begins && now < first.until) break;
+      (begins ? released : refused).push_back(std::move(first.done));
+    }
+    is_backed_up_ = backlog >= kBacklogMax || !held_.empty();
   }
-  for (Task& done : released) done();
+  for (auto& done : released) done(absl::OkStatus());
+  if (refused.empty()) return;
+  const absl::Status busy = ServerIsOverloaded("it is overloaded, so no transaction was begun");
+  for (auto& done : refused) done(busy);
 }
 
 void Throttle::TickLater() {
@@ -169,8 +186,7 @@ void Throttle::Tick() {
   const Burst burst;
   for (const Key& key : keys) Wake(key);
   Release(kBacklogMax);
-  for (const Waiter& waiter : late)
-    waiter.done(NotSent(*waiter.store, "it is overloaded, so the request was not sent"));
+  for (Waiter& waiter : late) waiter.done(NotSent(*waiter.store));
 }
 
 }  // namespace tinykv

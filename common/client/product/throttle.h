@@ -7,7 +7,9 @@
 // of them pause.
 //
 // A snapshot that waits grows old, and its transaction then has more conflicts. So while many
-// requests wait, new transactions are held back before they take their snapshots.
+// requests wait, new transactions are held back before they take their snapshots. Those that find
+// no room in time are refused. If they all began, their work would use up the client's own threads,
+// and the answers to other commits would be read too late.
 //
 // Thread-safety: safe.
 #pragma once
@@ -38,7 +40,7 @@ class Throttle {
                 Duration wait_max, Shortcuts::Turn& turn, Shortcuts::OnTurn done);
   void EndTurn(Shortcuts::Turn& turn, const absl::Status& result);
   bool IsBackedUp() const { return is_backed_up_; }
-  void AwaitRoom(Duration wait_max, Task done);
+  void AwaitRoom(Duration wait_max, Shortcuts::OnTurn done);
 
  private:
   struct Waiter {
@@ -51,8 +53,9 @@ class Throttle {
   };
 
   struct Held {
+    Duration late_at = {};  // It may need only stores that have room, so it then gets a chance.
     Duration until = {};
-    Task done = nullptr;
+    Shortcuts::OnTurn done = nullptr;
   };
 
   struct Window {
@@ -72,10 +75,10 @@ class Throttle {
   bool HasRoom(Key key) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Lets waiting requests go on while there is room.
   void Wake(Key key);
-  // Returns how many more requests may wait before new transactions must.
-  size_t FreeBacklog(Duration now) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Lets up to `count` held transactions begin, as far as the backlog allows, and all that are
-  // late.
+  // Returns how many requests wait for stores that answer.
+  size_t Backlog(Duration now) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Lets up to `count` held transactions begin, as far as the backlog allows. Refuses those whose
+  // time is over.
   void Release(size_t count);
   void TickLater() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Tick();

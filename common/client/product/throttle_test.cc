@@ -35,7 +35,7 @@ class ThrottleTest : public testing::Test {
     kvrpcpb::Mutation& mutation = *attempt.request.add_mutations();
     mutation.set_key("primary");
     mutation.set_for_update_ts(locked_at);
-    throttle_.TakeTurn(store_, attempt.request, std::chrono::seconds(10), attempt.turn,
+    throttle_.TakeTurn(store_, attempt.request, wait_max_, attempt.turn,
                        [&attempt](const absl::Status& status) { attempt.result = status; });
     return attempt;
   }
@@ -56,6 +56,16 @@ class ThrottleTest : public testing::Test {
     return attempts_[2];
   }
 
+  void Hold(Duration wait_max) {
+    throttle_.AwaitRoom(wait_max, [this](const absl::Status& status) {
+      if (status.ok()) Prewrite(4);
+      ++(status.ok() ? begun_ : refused_);
+    });
+  }
+
+  Duration wait_max_ = std::chrono::seconds(10);
+  int begun_ = 0;
+  int refused_ = 0;
   sim::SimClock clock_;
   sim::SimExecutor timers_{clock_};
   const StoreRoute store_ = {.address = "store:1", .stub = nullptr};
@@ -81,21 +91,51 @@ TEST_F(ThrottleTest, ATransactionWithLocksDoesNotWait) {
 TEST_F(ThrottleTest, NewTransactionsWaitUntilTheBacklogShrinks) {
   Attempt& running = BackUp();
   ASSERT_TRUE(throttle_.IsBackedUp());
-  int begun = 0;
-  for (int i = 0; i < 2; ++i) throttle_.AwaitRoom(std::chrono::seconds(5), [&] { ++begun; });
+  for (int i = 0; i < 2; ++i) Hold(std::chrono::seconds(5));
   timers_.RunFor(std::chrono::milliseconds(500));
-  EXPECT_EQ(begun, 0);
+  EXPECT_EQ(begun_, 0);
   throttle_.EndTurn(running.turn, absl::OkStatus());
-  EXPECT_EQ(begun, 1);
+  EXPECT_EQ(begun_, 1);
 }
 
 TEST_F(ThrottleTest, ASilentStoreHoldsNoTransactionBack) {
   BackUp();
-  bool has_begun = false;
-  throttle_.AwaitRoom(std::chrono::seconds(5), [&] { has_begun = true; });
+  Hold(std::chrono::seconds(5));
   timers_.RunFor(std::chrono::milliseconds(1100));
-  EXPECT_TRUE(has_begun);
+  EXPECT_EQ(begun_, 1);
   EXPECT_FALSE(throttle_.IsBackedUp());
+}
+
+TEST_F(ThrottleTest, OnlyAPartOfACrowdBeginsWithoutRoom) {
+  BackUp();
+  for (int i = 0; i < 10'000; ++i) Hold(std::chrono::milliseconds(600));
+  timers_.RunFor(std::chrono::milliseconds(500));
+  EXPECT_EQ(begun_, 1000);
+  EXPECT_EQ(refused_, 0);
+  timers_.RunFor(std::chrono::milliseconds(200));
+  EXPECT_EQ(begun_, 1000);
+  EXPECT_EQ(refused_, 9000);
+}
+
+TEST_F(ThrottleTest, ARequestWhoseTimeIsOverDoesNotGetTheNextTurn) {
+  Attempt& kept = Shrink();
+  const Attempt& young = Prewrite(9);
+  wait_max_ = std::chrono::milliseconds(10);
+  const Attempt& late = Prewrite(3);
+  timers_.RunFor(std::chrono::milliseconds(20));
+  throttle_.EndTurn(kept.turn, absl::OkStatus());
+  EXPECT_TRUE(young.is_sent());
+  EXPECT_TRUE(absl::IsUnavailable(late.result.value_or(absl::OkStatus())));
+}
+
+TEST_F(ThrottleTest, ALateRequestIsSentOnlyWithoutAnOverload) {
+  Attempt& first = Prewrite(1);
+  wait_max_ = -std::chrono::milliseconds(1);
+  Attempt& second = Prewrite(2);
+  ASSERT_TRUE(second.is_sent());
+  throttle_.EndTurn(second.turn, Overloaded());
+  throttle_.EndTurn(first.turn, absl::OkStatus());
+  EXPECT_FALSE(Prewrite(3).is_sent());
 }
 
 TEST_F(ThrottleTest, AllRequestsPauseIfTheStoreHasKeptNone) {

@@ -139,7 +139,9 @@ class Cluster {
 
   // These do the same as the methods of Shortcuts.
   virtual bool IsBackedUp() const { return false; }
-  virtual asio::awaitable<void> AwaitRoom(Duration /*wait_max*/) { co_return; }
+  virtual asio::awaitable<absl::Status> AwaitRoom(Duration /*wait_max*/) {
+    co_return absl::OkStatus();
+  }
 
   // Calls KvReserve if the request has a reservation, and otherwise KvCheckReads.
   virtual asio::awaitable<absl::StatusOr<kvextpb::RangesResponse>> SendRanges(

@@ -16,9 +16,9 @@
 namespace tinykv {
 namespace {
 
-// A transaction that has waited this long begins in any case.
-Duration RoomWaitMax(const Services& services) {
-  return (services.EndFromNow() - services.clock.Now()) / 3;
+// A transaction that is held back keeps half of its time for its work.
+asio::awaitable<absl::Status> AwaitRoom(Services& services) {
+  return services.cluster.AwaitRoom((services.EndFromNow() - services.clock.Now()) / 2);
 }
 
 asio::awaitable<absl::Status> ResolveInTime(Services& services, kvrpcpb::LockInfo lock) {
@@ -66,7 +66,7 @@ Database::Database(std::unique_ptr<Owned> owned, const TransactionOptions& optio
 Database::~Database() = default;
 
 asio::awaitable<absl::StatusOr<Snapshot>> Database::Read() {
-  if (services_.cluster.IsBackedUp()) co_await services_.cluster.AwaitRoom(RoomWaitMax(services_));
+  if (services_.cluster.IsBackedUp()) TKV_CO_RETURN_IF_ERROR(co_await AwaitRoom(services_));
   TKV_CO_ASSIGN_OR_RETURN(const uint64_t timestamp,
                           co_await services_.cluster.TimestampUntil(services_.EndFromNow()));
   co_return ReadAt(timestamp);
@@ -102,17 +102,22 @@ asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::Begin() 
 
 asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::BeginWith(
     IsolationLevel level) {
-  if (services_.cluster.IsBackedUp()) co_await services_.cluster.AwaitRoom(RoomWaitMax(services_));
+  if (!services_.cluster.IsBackedUp()) {
+    auto txn = co_await BeginReserved(level, nullptr);
+    // A whole crowd may have asked for timestamps before its first request had to wait.
+    if (!txn.ok() || !services_.cluster.IsBackedUp()) co_return txn;
+  }
+  TKV_CO_RETURN_IF_ERROR(co_await AwaitRoom(services_));
   co_return co_await BeginReserved(level, nullptr);
 }
 
 asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::BeginAttemptOf(
     Retries& retries) {
-  // Other transactions may be waiting for a repeated attempt.
-  if (retries.is_first_attempt() && services_.cluster.IsBackedUp())
-    co_await services_.cluster.AwaitRoom(RoomWaitMax(services_));
-  TKV_CO_ASSIGN_OR_RETURN(
-      auto txn, co_await BeginReserved(services_.options.isolation, retries.reservation()));
+  const IsolationLevel level = services_.options.isolation;
+  // A repeated attempt is not held back, because other transactions may be waiting for it.
+  auto begin =
+      retries.is_first_attempt() ? BeginWith(level) : BeginReserved(level, retries.reservation());
+  TKV_CO_ASSIGN_OR_RETURN(auto txn, co_await std::move(begin));
   txn->is_repeatable_ = true;
   co_return txn;
 }

@@ -44,7 +44,7 @@ class GrpcCluster final : public Cluster {
                                                            Duration until,
                                                            std::atomic<Duration>& sent_at) override;
   bool IsBackedUp() const override { return connection_->shortcuts().IsBackedUp(); }
-  asio::awaitable<void> AwaitRoom(Duration wait_max) override;
+  asio::awaitable<absl::Status> AwaitRoom(Duration wait_max) override;
   asio::awaitable<absl::StatusOr<kvextpb::RangesResponse>> SendRanges(
       kvextpb::RangesRequest request, Duration until) override;
 

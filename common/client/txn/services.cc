@@ -1,5 +1,7 @@
 #include "common/client/txn/services.h"
 
+#include <algorithm>
+#include <chrono>
 #include <limits>
 #include <optional>
 #include <utility>
@@ -10,6 +12,12 @@
 #include "common/storage/region_error.h"
 
 namespace tinykv {
+namespace {
+
+// An overloaded store may need this long for a call.
+constexpr Duration kOverloadedCallMin = std::chrono::seconds(2);
+
+}  // namespace
 
 #ifndef TINYKV_PRODUCT
 std::unique_ptr<ClientLocking> ClientLocking::Make(Services&) { return nullptr; }
@@ -83,6 +91,11 @@ asio::awaitable<absl::Status> Services::PauseAfter(absl::Status result, RetrySch
   if (!is_worth_it) co_return result;
   // A call tries a full store for most of its deadline. A short repetition would add nothing.
   if (IsDiskFull(result) && schedule.Remaining(now) < options.deadline / 2) co_return result;
+  // A late request would only add to an overload, and its result could remain unknown.
+  if (BackoffOf(result) > Duration::zero() &&
+      schedule.Remaining(now) < std::min(options.deadline / 2, kOverloadedCallMin)) {
+    co_return result;
+  }
   const std::optional<Duration> pause =
       IsDiskFull(result) ? schedule.PauseAfter(result, now) : schedule.NextPause(now);
   if (!pause && MessageOf(result) == "the keys belong to several regions") {

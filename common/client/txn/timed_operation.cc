@@ -106,6 +106,10 @@ asio::awaitable<absl::StatusOr<TxnResponse>> TimedCommit::Forward(KeySpan keys, 
     std::optional<TxnResponse> known = AnswerToRollback(request);
     if (known) co_return *std::move(known);
   }
+  // A busy client may notice the deadline so late that no time would be left to ask for the
+  // outcome.
+  const auto* const check = std::get_if<kvrpcpb::CheckTxnStatusRequest>(&request);
+  if (check != nullptr && check->lock_ts() == start_ && !has_asked_.exchange(true)) RenewGrace();
   if (IsNeedlessBeat(request)) co_return kvrpcpb::TxnHeartBeatResponse();
   bool is_watched = false;
   if (auto* const prewrite = std::get_if<kvrpcpb::PrewriteRequest>(&request)) {

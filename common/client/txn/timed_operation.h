@@ -114,6 +114,7 @@ class TimedCommit : public TimedOperation {
   std::atomic<int64_t> traces_;
   // The primary key may have had its lock since this time. Duration::max() means that it has none.
   std::atomic<Duration> primary_sent_at_;
+  std::atomic<bool> has_asked_ = false;  // for the outcome
 };
 
 // Commits `txn` with a Committer, and gives up at the time `end`. The deadline begins again
