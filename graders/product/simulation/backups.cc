@@ -76,10 +76,8 @@ absl::Status Backups::ChooseMoment(ContinuousBackup& continuous) {
   namespace backup = ctl::backup;
   TKV_ASSIGN_OR_RETURN(const backup::Catalog catalog, continuous.Copy());
   const std::vector<backup::Span> spans = catalog.Spans();
-  if (spans.empty()) {
-    continuous.Spare();
-    return Unavailable("the continuous backup covers no moment");
-  }
+  continuous.Spare(spans.empty());
+  if (spans.empty()) return Unavailable("the continuous backup covers no moment");
   const uint64_t moment = cluster_.random().Between(spans.back().first, spans.back().last);
   TKV_ASSIGN_OR_RETURN(
       const backup::Chain chain,

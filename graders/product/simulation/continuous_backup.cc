@@ -58,7 +58,7 @@ absl::StatusOr<ctl::backup::Catalog> ContinuousBackup::Copy() {
 }
 
 void ContinuousBackup::End() {
-  is_ending_ = is_spared_ = true;
+  is_ending_ = true;
   Thread::Await([this] { return auditor_.has_returned(); });
   is_over_ = true;
   // The command ends when its backup is removed.
@@ -88,7 +88,8 @@ void ContinuousBackup::Disturb() {
   Disk& disk = follower_.disk();
   while (true) {
     Rest(cluster_, std::chrono::seconds(20));
-    if (is_spared_) return;
+    if (is_ending_) return;
+    if (is_spared_) continue;
     if (random.OneIn(2)) break;
     const auto space = disk.space();
     disk.SetCapacity(space.capacity - space.free + random.Uniform(64 << 10));

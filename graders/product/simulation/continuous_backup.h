@@ -27,8 +27,8 @@ class ContinuousBackup {
   // Brings the copy on the calling thread's machine up to date, as rsync does. Blocks.
   absl::StatusOr<ctl::backup::Catalog> Copy();
 
-  // Ends the restarts and the full disks. After each of them, a backlog is read from its start.
-  void Spare() { is_spared_ = true; }
+  // Suspends or resumes the restarts and the full disks. Each makes a backlog begin again.
+  void Spare(bool is_spared) { is_spared_ = is_spared; }
   // Waits until the backup has reached the present and is intact, and then ends it for good.
   void End();
 

@@ -145,12 +145,11 @@ class Run {
     });
     const Duration late = cluster_.Now() + std::chrono::minutes(3);
     const auto merge = [&] {
+      if (cluster_.Now() <= late) return CheckMerges(cluster_);
       // Without automatic collection, the last old versions can keep the regions too large.
-      if (plan_.manual_gc && cluster_.Now() > late) TKV_RETURN_IF_ERROR(FreeSpace());
+      if (plan_.manual_gc) TKV_RETURN_IF_ERROR(FreeSpace());
       // The scheduler counts a region as at least 1 MiB, so a small disk may take no further one.
-      if (cluster_.Now() > late) {
-        for (Host* store : cluster_.stores()) store->disk().SetCapacity(Disk::kUsualBytes);
-      }
+      for (Host* store : cluster_.stores()) store->disk().SetCapacity(Disk::kUsualBytes);
       return CheckMerges(cluster_);
     };
     if (plan_.Has(Feature::kMerge)) Reach("merge", merge);

@@ -21,7 +21,7 @@ Mirror::Mirror(Cluster& cluster, Faults& faults)
 
 void Mirror::End() {
   is_over_ = true;
-  // With small pages, one read of all keys can take most of a minute.
+  // With small pages, each read of all keys takes long.
   if (Thread::Await([this] { return host_.has_returned(); }, std::chrono::minutes(5))) return;
   Found("a change stream does not catch up: ", MessageOf(last_error_));
 }
