@@ -46,6 +46,7 @@
 #include "common/client/scan_regions.h"
 #include "common/client/shortcuts.h"
 #include "common/env/burst.h"
+#include "common/storage/region_error.h"
 #include "proto/tinykvpb.grpc.pb.h"
 
 namespace tinykv {
@@ -278,8 +279,14 @@ class Connection::Operation {
     if (connection_.options_.on_attempt) connection_.options_.on_attempt(asked.address, error);
     failed_.Add(asked.address, error);
     if (!step) return GiveUp();
-    const auto pause = schedule_.PauseAfter(error, connection_.Now(), step->haste);
+    const Duration now = connection_.Now();
+    auto pause = schedule_.PauseAfter(error, now, step->haste);
     if (!pause) return GiveUp();
+    // An overloaded store has its own pause, in TakeTurn().
+    if (*pause > Duration::zero() && BackoffOf(error) == Duration::zero()) {
+      const Duration cautious = connection_.shortcuts_->PauseMin(request_);
+      pause = std::min(std::max(*pause, cautious), schedule_.Remaining(now));
+    }
     place_ = step->place;
     connection_.executor_->PostAfter(*pause, [this] { Begin(connection_.Now()); });
   }

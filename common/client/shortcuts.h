@@ -51,6 +51,9 @@ class Shortcuts {
   }
   // Ends a turn with the result of its attempt. Other requests may go on in this call.
   virtual void EndTurn(Turn&, const absl::Status& /*result*/) {}
+  // Returns how long a failed request must pause before it tries another store. After an overload,
+  // a crowd that searches for a new leader at the usual speed would keep it from being elected.
+  virtual Duration PauseMin(const google::protobuf::Message& /*request*/) { return {}; }
 
   // Returns whether so many requests wait for their turns that a new transaction should wait before
   // it takes its snapshot, which would only grow old. AwaitRoom() then calls OnTurn on any thread,

@@ -82,6 +82,10 @@ class AllShortcuts final : public Shortcuts {
 
   void EndTurn(Turn& turn, const absl::Status& result) override { throttle_.EndTurn(turn, result); }
 
+  Duration PauseMin(const google::protobuf::Message& request) override {
+    return throttle_.PauseMin(request);
+  }
+
   bool IsBackedUp() const override { return throttle_.IsBackedUp(); }
 
   void AwaitRoom(Duration wait_max, OnTurn done) override {

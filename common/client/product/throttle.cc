@@ -23,6 +23,9 @@ constexpr Duration kPauseMax = std::chrono::seconds(10);  // whatever the store 
 constexpr uint64_t kSpareLocks = 16;
 // After this time without a refusal, the overload is over.
 constexpr Duration kRefusalMemory = std::chrono::seconds(3);
+// A store that fails soon after a refusal leaves the others with even more work. This covers the
+// time until its regions have new leaders.
+constexpr Duration kCautionTime = std::chrono::seconds(10);
 // While so many requests wait, new transactions are held back.
 constexpr Limit<size_t> kBacklogMax = {"requests that wait before transactions do", 1000, 16};
 // A transaction that was held for long may begin until the backlog is this many times as large.
@@ -68,11 +71,12 @@ void Throttle::EndTurn(Shortcuts::Turn& turn, const absl::Status& result) {
     --window.sent;
     if (backoff > Duration(0)) {
       window.refused_at = clock_.Now();
+      cautious_until_ = window.refused_at + backoff + kCautionTime;
+      last_backoff_ = backoff;
       window.size = std::max(1.0, std::min(window.size, static_cast<double>(window.sent)));
       if (window.sent == 0) {
         window.pause = std::clamp(backoff, std::min(2 * window.pause, kDoubledPauseMax), kPauseMax);
-        const auto nanos = static_cast<uint64_t>(window.pause.count());
-        window.paused_until = window.refused_at + Duration(random_.Between(nanos / 2, nanos));
+        window.paused_until = window.refused_at + Draw(window.pause);
       }
     } else if (result.ok()) {
       window.pause = {};
@@ -84,6 +88,18 @@ void Throttle::EndTurn(Shortcuts::Turn& turn, const absl::Status& result) {
   Wake({key.first, false});
   Wake({key.first, true});
   if (is_backed_up_) Release(1);  // Each transaction needs at least one turn.
+}
+
+Duration Throttle::PauseMin(const Message& request) {
+  if (clock_.Now() >= cautious_until_.load()) return {};
+  if (KindOf(request) == RequestKind::kUrgent || HoldsUpOthers(request)) return {};
+  MutexLock lock(mutex_);
+  return Draw(std::min(last_backoff_, kDoubledPauseMax));
+}
+
+Duration Throttle::Draw(Duration longest) {
+  const auto nanos = static_cast<uint64_t>(longest.count());
+  return Duration(random_.Between(nanos / 2, nanos));
 }
 
 void Throttle::AwaitRoom(Duration wait_max, Shortcuts::OnTurn done) {

@@ -39,6 +39,7 @@ class Throttle {
   bool TakeTurn(const StoreRoute& store, const google::protobuf::Message& request,
                 Duration wait_max, Shortcuts::Turn& turn, Shortcuts::OnTurn done);
   void EndTurn(Shortcuts::Turn& turn, const absl::Status& result);
+  Duration PauseMin(const google::protobuf::Message& request);
   bool IsBackedUp() const { return is_backed_up_; }
   void AwaitRoom(Duration wait_max, Shortcuts::OnTurn done);
 
@@ -72,6 +73,8 @@ class Throttle {
   // Requests for locks have a window of their own, because they may stay in a store for long.
   using Key = std::pair<size_t, bool>;
 
+  // Returns a random time between half and all of `longest`.
+  Duration Draw(Duration longest) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool HasRoom(Key key) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Lets waiting requests go on while there is room.
   void Wake(Key key);
@@ -91,6 +94,8 @@ class Throttle {
   std::map<Key, Window> windows_ ABSL_GUARDED_BY(mutex_);
   std::deque<Held> held_ ABSL_GUARDED_BY(mutex_);
   std::atomic<bool> is_backed_up_ = false;  // This changes only under mutex_.
+  std::atomic<Duration> cautious_until_ = Duration::min();
+  Duration last_backoff_ ABSL_GUARDED_BY(mutex_) = {};
   bool is_ticking_ ABSL_GUARDED_BY(mutex_) = false;
 };
 

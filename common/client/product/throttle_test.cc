@@ -138,6 +138,16 @@ TEST_F(ThrottleTest, ALateRequestIsSentOnlyWithoutAnOverload) {
   EXPECT_FALSE(Prewrite(3).is_sent());
 }
 
+TEST_F(ThrottleTest, FailedRequestsPauseForLongerAfterAnOverload) {
+  const kvrpcpb::GetRequest read;
+  EXPECT_EQ(throttle_.PauseMin(read), Duration::zero());
+  Shrink();
+  EXPECT_GE(throttle_.PauseMin(read), std::chrono::milliseconds(100));
+  EXPECT_EQ(throttle_.PauseMin(kvrpcpb::CommitRequest()), Duration::zero());
+  timers_.RunFor(std::chrono::seconds(11));
+  EXPECT_EQ(throttle_.PauseMin(read), Duration::zero());
+}
+
 TEST_F(ThrottleTest, AllRequestsPauseIfTheStoreHasKeptNone) {
   throttle_.EndTurn(Prewrite(1).turn, Overloaded());
   const Attempt& next = Prewrite(1);
