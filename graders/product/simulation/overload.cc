@@ -58,8 +58,9 @@ class Crowd {
     // usual clients have no conflicts. At the hot keys, only those of one connection take turns.
     double share = load_.work == Work::kTimestamps ? 0.5 : 0.7;
     if (load_.work == Work::kHotKeys && load_.connections > kHotKeys) share = 0.25;
-    Expect(Measure(seconds(8), seconds(10)), share * usual);
-    CheckDoctor();
+    const double crowded = Measure(seconds(8), seconds(10));
+    Expect(crowded, share * usual);
+    CheckDoctor(crowded);
     is_overloaded_ = false;
     if (load_.work != Work::kTimestamps)
       load_.loses_store ? LoseStore(share * usual) : MoveRegions(share * usual);
@@ -222,11 +223,14 @@ class Crowd {
           std::lround(least), " or more");
   }
 
-  void CheckDoctor() {
+  void CheckDoctor(double rate) {
     const CtlResult doctor = RunCtlForOutput(cluster_, "doctor", {}, /*json=*/true);
     if (!doctor.is_ok) Found("the doctor finds a problem: ", doctor.output);
-    // Clients that wait for each other's keys need not overload a store.
-    if (load_.work != Work::kHotKeys && !absl::StrContains(doctor.output, "\"overloaded\""))
+    // Clients that wait for each other's keys need not overload a store. Nor does a crowd whose
+    // large batches let the cluster serve all of it in about a second.
+    const bool overloads =
+        load_.work != Work::kHotKeys && static_cast<double>(wanted_) > 1.5 * rate;
+    if (overloads && !absl::StrContains(doctor.output, "\"overloaded\""))
       Found("the doctor does not name the overload: ", doctor.output);
     if (const absl::Status ready = CheckReady(cluster_.servers()); !ready.ok())
       Found(MessageOf(ready));
