@@ -14,8 +14,9 @@
 namespace tinykv {
 namespace {
 
-// An overloaded store may need this long for a call.
-constexpr Duration kOverloadedCallMin = std::chrono::seconds(2);
+// A call to an overloaded store may take 5 s. If it gets no answer, a commit needs time to ask for
+// its outcome.
+constexpr Duration kOverloadedCallMin = std::chrono::seconds(7);
 
 }  // namespace
 
