@@ -114,6 +114,12 @@ void StoreWaits::LookAt(const raftstore::Store& store, Duration now, Shared& sha
     if (self != nullptr && self->is_learner()) look.entries_of_learners += log.last_index();
   }
   look.waits = shared.replicas.Look(backlogs, now);
+  if (!look.installs_snapshot) shared.had_no_snapshot_at = now;
+  // The applier works in order, so a snapshot explains no wait that was there before it.
+  for (const Wait& wait : look.waits) {
+    const bool is_older = wait.waited_ms() > WholeMillis(now - shared.had_no_snapshot_at);
+    if (wait.step() == Wait::APPLY && is_older) look.installs_snapshot = false;
+  }
   MutexLock lock(shared.mutex);
   shared.last = std::move(look);
   shared.is_asked = false;

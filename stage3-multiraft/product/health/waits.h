@@ -78,7 +78,9 @@ class StoreWaits {
   };
   // The actor may use this when the object is gone.
   struct Shared {
-    ReplicaWaits replicas;  // Only the actor uses it.
+    // Only the actor uses these two.
+    ReplicaWaits replicas;
+    Duration had_no_snapshot_at{0};
     std::atomic<bool> is_asked = false;
     Mutex mutex;
     Look last ABSL_GUARDED_BY(mutex);
