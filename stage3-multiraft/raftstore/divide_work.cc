@@ -11,6 +11,8 @@ namespace {
 constexpr double kBusierPartMax = 0.75;
 // After the split, each side does this multiple of the work of a write that crosses the key.
 constexpr double kCostOfCrossing = 1.5;
+// A read that crosses the key becomes two requests, and either side may have most of its keys.
+constexpr double kCostOfCrossingRead = 0.7;
 // One side may get this many percent more work if 1 % less of it then crosses the key.
 constexpr double kDislikeOfCrossing = 10;
 
@@ -36,29 +38,35 @@ class WorkByKey {
   double all_ = 0;
 };
 
-// Division rates the keys for the requests of one period. A read that crosses a key is cheap, so
-// it counts where it begins.
+// Division rates the keys for the requests of one period.
 class Division {
  public:
   explicit Division(const WeightedRequests& requests)
-      : reads_(requests, /*of_writes=*/false, &SampledRequest::first_key),
-        begun_(requests, /*of_writes=*/true, &SampledRequest::first_key),
-        ended_(requests, /*of_writes=*/true, &SampledRequest::last_key) {}
+      : begun_reads_(requests, /*of_writes=*/false, &SampledRequest::first_key),
+        ended_reads_(requests, /*of_writes=*/false, &SampledRequest::last_key),
+        begun_writes_(requests, /*of_writes=*/true, &SampledRequest::first_key),
+        ended_writes_(requests, /*of_writes=*/true, &SampledRequest::last_key) {}
 
   // Returns a lower number for a better key, and infinity for a useless one.
   double Rate(std::string_view key) const {
-    const double all = reads_.all() + begun_.all();
-    const double left = (reads_.Below(key) + ended_.Below(key)) / all;
-    const double crossing = begun_.Below(key) / all - ended_.Below(key) / all;
-    const double busier = std::max(left, 1 - left - crossing) + kCostOfCrossing * crossing;
+    const double all = begun_reads_.all() + begun_writes_.all();
+    const double left_reads = ended_reads_.Below(key) / all;
+    const double left_writes = ended_writes_.Below(key) / all;
+    const double crossing_reads = begun_reads_.Below(key) / all - left_reads;
+    const double crossing_writes = begun_writes_.Below(key) / all - left_writes;
+    const double left = left_reads + left_writes;
+    const double right = 1 - left - crossing_reads - crossing_writes;
+    const double busier = std::max(left, right) + kCostOfCrossingRead * crossing_reads +
+                          kCostOfCrossing * crossing_writes;
     if (busier > kBusierPartMax) return std::numeric_limits<double>::infinity();
-    return busier + kDislikeOfCrossing * crossing;
+    return busier + kDislikeOfCrossing * crossing_writes;
   }
 
  private:
-  const WorkByKey reads_;
-  const WorkByKey begun_;
-  const WorkByKey ended_;
+  const WorkByKey begun_reads_;
+  const WorkByKey ended_reads_;
+  const WorkByKey begun_writes_;
+  const WorkByKey ended_writes_;
 };
 
 }  // namespace

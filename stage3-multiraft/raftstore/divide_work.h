@@ -29,7 +29,8 @@ using WeightedRequests = std::vector<WeightedRequest>;
 // and for the `later` requests, or nothing if there is none.
 //
 // A write with keys on both sides becomes a transaction across regions, which costs several times
-// as much. This counts as work, and a key that few writes cross is preferred to a more even one.
+// as much. This counts as work, and a key that few writes cross is preferred to a more even one. A
+// read with keys on both sides counts for both.
 std::optional<std::string> DivideWork(const WeightedRequests& earlier,
                                       const WeightedRequests& later);
 

@@ -129,7 +129,8 @@ TEST_F(RequestSampleTest, FindsNoKeyForAscendingWrites) {
 TEST_F(RequestSampleTest, DividesTheWorkAndNotTheRequests) {
   for (int window = 0; window < 2; ++window) {
     for (int i = 0; i < 90; ++i) sample_.Note("a");
-    for (int i = 0; i < 10; ++i) sample_.Note({i < 5 ? "x" : "y", "z", /*cost=*/10'000});
+    for (int i = 0; i < 10; ++i)
+      sample_.Note({i < 5 ? "x" : "y", i < 5 ? "x9" : "y9", /*cost=*/10'000});
     clock_.Advance(RequestSample::kWindow);
   }
   EXPECT_EQ(sample_.FindSplitKey(RangeOf("", ""), 0), "y");
@@ -160,6 +161,28 @@ TEST_F(RequestSampleTest, FindsNoKeyIfAllTransactionsWouldCrossIt) {
     clock_.Advance(RequestSample::kWindow);
   }
   EXPECT_FALSE(sample_.FindSplitKey(RangeOf("", ""), 0));
+}
+
+// Each transaction begins at its shop's row in the first table, and ends in the last table.
+TEST_F(RequestSampleTest, FindsNoKeyIfTransactionsMostlyReadButSpanAllTables) {
+  for (int window = 0; window < 2; ++window) {
+    for (int i = 0; i < 100; ++i) {
+      const std::string shop = std::to_string(i % 10);
+      sample_.Note({"a/" + shop, "m/" + shop, /*cost=*/600});
+      sample_.Note({"a/" + shop, "z/" + shop, /*cost=*/100, /*is_write=*/true});
+      sample_.Note("b/" + shop);
+    }
+    clock_.Advance(RequestSample::kWindow);
+  }
+  EXPECT_FALSE(sample_.FindSplitKey(RangeOf("", ""), 0));
+}
+
+TEST_F(RequestSampleTest, DividesReadsOfManyScatteredKeys) {
+  for (int window = 0; window < 2; ++window) {
+    for (int i = 0; i < 100; ++i) sample_.Note({std::to_string(100 + i), "999", /*cost=*/600});
+    clock_.Advance(RequestSample::kWindow);
+  }
+  EXPECT_TRUE(sample_.FindSplitKey(RangeOf("", ""), 0));
 }
 
 }  // namespace
