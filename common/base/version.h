@@ -10,7 +10,7 @@ extern "C" [[gnu::weak]] const char* TinyKvCommit();
 
 namespace tinykv {
 
-inline constexpr char kVersion[] = "1.1.1";
+inline constexpr char kVersion[] = "1.2.0";
 
 // Returns the output of --version. Its first line, such as "tinykv-ctl 1.0.0", is for scripts. A
 // second line names the commit if the program was built in a git checkout.
