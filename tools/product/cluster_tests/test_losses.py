@@ -99,7 +99,7 @@ class LossTest(ClusterTest):
         lost = " ".join(map(str, ids))
         self.wait_for_doctor(f"store {ids[1]} does not check in")
         self.wait_for_doctor(f"store {ids[0]} does not check in")
-        self.assertIn(f"tinykv-ctl recover stores {lost}", self.last.stdout)
+        self.wait_for_doctor(f"tinykv-ctl recover stores {lost}")
         cause = f"no majority without stores {ids[0]}, {ids[1]}"
         error = self.wait_for_text(cause, "--deadline", "1s", "get", "a").stderr
         self.assertIn(cause, error.splitlines()[0])

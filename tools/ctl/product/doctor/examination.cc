@@ -323,8 +323,9 @@ class Examination {
   // Returns the last resort for keys that cannot do without the dead stores. It loses data.
   std::string LastResort() const {
     if (!evidence_.has_scheduler) return ". If their data is lost, run: tinykv-ctl directory dump";
-    if (!evidence_.scheduler_error.ok() || dead_.empty() || OldCopyToAccept(evidence_) != 0)
-      return "";
+    // A store that only hangs also seems dead if those who hear it have not answered.
+    if (!evidence_.scheduler_error.ok() || !evidence_.later_error.ok()) return "";
+    if (dead_.empty() || OldCopyToAccept(evidence_) != 0) return "";
     const auto is_replaced = [this](StoreId id) {
       return diagnosis_.StateOf({.id = id}) == care::State::kReplaced;
     };

@@ -402,6 +402,15 @@ TEST(Doctor, AdvisesNothingThatLosesDataWhileADiskMayOnlyBeUnmounted) {
   }
 }
 
+TEST(Doctor, OffersNoRecoveryIfTheServersThatMayHearAStoreHaveNotAnswered) {
+  Scene scene;
+  scene.Kill(scene.cluster, {2, 3});
+  EXPECT_TRUE(Contains(scene.Advice({}), "recover stores 2 3"));
+  scene.later_error = absl::DeadlineExceededError("too late");
+  EXPECT_FALSE(Contains(scene.Advice({}), "recover"));
+  EXPECT_TRUE(Contains(scene.Advice({}), "with a longer --deadline"));
+}
+
 TEST(Doctor, OffersToReplaceAStoreOnlyIfItsRegionsHaveAMajorityElsewhere) {
   Scene scene;
   scene.Silence({2});
