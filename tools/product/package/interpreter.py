@@ -4,16 +4,16 @@ from __future__ import annotations
 
 import json
 import shutil
-import sys
 from pathlib import Path
 
+from tinykv.classroom import exposed
 from tinykv.cluster.installed import INTERPRETER
 from tinykv.process import output_of
 
 from . import launcher, libraries
 
-# The system's Python may be too old for the launcher. This is ours, outside a virtual environment.
-PYTHON = Path(getattr(sys, "_base_executable", sys.executable)).resolve()
+# The system's Python may be too old for the launcher.
+PYTHON = exposed.python()
 
 # The archive has the whole standard library except these parts, because a module may import
 # another one only in a rare case. It lacks the compiled modules that need a further library,
