@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -12,6 +13,9 @@ HANDOUT = "HANDOUT"
 # This file of a hand-out lists the files that students may edit. The grading takes only these.
 EDITABLE = "graders/handout-files.txt"
 STUBS = "graders/handout-holes.json"  # A hand-out lists its holes here; see restore.py.
+
+# A hand-out begins each C++ file with these lines. They say whether students may edit the file.
+OWNER_LINES = re.compile(r"\A// (?:GIVEN:|YOURS,) .*\n\n")
 
 
 @dataclass(frozen=True)

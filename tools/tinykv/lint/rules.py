@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from .. import cpp_text, holes
+from ..workspace import OWNER_LINES
 from .comments import plain_comments
 from .names import separate_names
 from .source import LAYERS, TEST_HELPERS, Source, layer_of
@@ -75,9 +76,9 @@ def short_functions(_root: Path, sources: Iterable[Source]) -> Iterator[str]:
 
 
 def short_files(_root: Path, sources: Iterable[Source]) -> Iterator[str]:
-    """Reports files that are too long."""
+    """Reports files that are too long. The lines that a hand-out adds do not count."""
     for source in sources:
-        if (count := len(source.lines)) > FILE_LINES_MAX:
+        if (count := len(OWNER_LINES.sub("", source.text).splitlines())) > FILE_LINES_MAX:
             yield f"{source.path}:{FILE_LINES_MAX + 1}: {count} lines; at most {FILE_LINES_MAX}"
 
 

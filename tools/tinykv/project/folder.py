@@ -11,7 +11,7 @@ from .. import bug_file
 from ..console import Failure, UsageError
 from ..files import SOURCES, listed
 from ..grade import points
-from ..workspace import Workspace
+from ..workspace import OWNER_LINES, Workspace
 
 PROJECTS = "project"
 EXAMPLE = "example"
@@ -26,7 +26,6 @@ TASK_ID = re.compile(r"\w[\w.-]*", re.ASCII)  # It is part of commands and of a 
 
 # A bug in these files would only break the test, and show nothing about what the test finds.
 OF_TESTS = re.compile(rf"(?:graders|tools)/|{PROJECTS}/[^/]+$|.*_test(?:_util)?\.\w+$")
-GIVEN_MARK = re.compile(r"\A// GIVEN: .*\n\n")
 
 
 @dataclass(frozen=True)
@@ -77,7 +76,7 @@ class Project:
         texts = {one.name: text_of(one) for one in example.folder.glob("[!.]*") if one.is_file()}
         self.folder.mkdir()
         for name, text in texts.items():
-            own = GIVEN_MARK.sub("", text).replace(f"{example.path}/", f"{self.path}/")
+            own = OWNER_LINES.sub("", text).replace(f"{example.path}/", f"{self.path}/")
             (self.folder / name).write_text(own, encoding="utf-8")
 
     def manifest(self) -> points.Manifest:

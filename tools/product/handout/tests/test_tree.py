@@ -6,13 +6,16 @@ import contextlib
 import io
 import re
 import subprocess
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 
 from product.handout import check, command, tree
 from tests.helpers import ScratchTest
 from tinykv import cli, course, cpp_text, holes
 from tinykv.console import Failure, UsageError
 from tinykv.files import is_of_product
+from tinykv.lint import rules
+from tinykv.lint.checks import quick_checks
+from tinykv.lint.source import Source
 from tinykv.workspace import Workspace, here
 
 SOLVED = """\
@@ -260,6 +263,13 @@ class ThisCourseTest(ScratchTest):
             ]
             self.assertEqual(found, [], one)
 
+    def test_the_names_of_the_owners_make_no_file_too_long(self) -> None:
+        longest = "int line;\n" * rules.FILE_LINES_MAX
+        for owner in (tree.GIVEN, tree.YOURS.format(part="2a")):
+            for text, count in ((longest, 0), (f"{longest}int more;\n", 1)):
+                source = Source(PurePosixPath("lsm/db.cc"), owner + text)
+                self.assertEqual(len(list(rules.short_files(self.root, [source]))), count)
+
     def make_and_look(self, level: str) -> None:
         made = self.root / level
         with contextlib.redirect_stdout(io.StringIO()):
@@ -273,6 +283,8 @@ class ThisCourseTest(ScratchTest):
         self.assertNotIn("handout", said)
         self.assertEqual(Path(made / "HANDOUT").read_text().count("\n"), 1)
         self.assert_no_page_is_about_missing_commands(made, said)
+        house_rules = [one for one in quick_checks(Workspace(made)) if not one.program]
+        self.assertEqual([finding for one in house_rules for finding in one.findings()], [])
         self.assert_the_editor_hides_nothing_that_students_need(made)
 
     def assert_the_editor_hides_nothing_that_students_need(self, made: Path) -> None:
