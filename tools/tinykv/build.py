@@ -23,6 +23,7 @@ from . import (
     toolchain,
 )
 from .console import Failure, MachineFault, Step, UsageError, did_you_mean, say
+from .files import write_atomically
 from .flags import Parser
 from .process import capture, cores, follow
 from .workspace import Workspace, shown
@@ -44,6 +45,9 @@ BIN = {
 
 # Ninja prints "[12/80] Building …" before each step. All other lines are compiler output.
 PROGRESS = re.compile(r"^\[(\d+)/(\d+)\] ")
+
+# Each build of the preset debug writes this script for gdb into its folder.
+PRINTERS = "printers.py"
 
 # CMake, Ninja, protoc or ccache fails if the path of the tree has one of these characters.
 IMPOSSIBLE_IN_PATH = re.compile(r'["#$:;<>\\|\x00-\x1f]')
@@ -120,6 +124,8 @@ def build(workspace: Workspace, preset: str, targets: Sequence[str] = (), name: 
     configure(workspace, preset)
     folder = workspace.build(preset)
     with locked(folder), machine.explaining(folder):
+        if preset == "debug":
+            write_atomically(folder / PRINTERS, toolchain.script_for_printers())
         dates.touch_changed_files(workspace, folder)
         before = dates.times_of_saves(workspace)
         try:

@@ -89,3 +89,21 @@ def flags_for_clang() -> list[str]:
         f"-DCMAKE_CXX_FLAGS_INIT={shlex.quote(f'--gcc-install-dir={folder}')}",
         f"-DCMAKE_BUILD_RPATH={library}",
     ]
+
+
+def script_for_printers() -> str:
+    """Returns a script that lets gdb show the contents of strings and containers.
+
+    GCC comes with such printers, but gdb finds only those of the system's own GCC.
+    """
+    command = compiler() or ["c++"]
+    # The compiler looks for this name in its folder PREFIX/lib/gcc/TARGET/VERSION.
+    status, share = capture([*command, "-print-file-name=../../../../share"])
+    found = sorted(Path(share).glob("gcc-*/python/libstdcxx")) if status == 0 else []
+    if not found:
+        return ""
+    return (
+        f"import sys\nsys.path.insert(0, {str(found[-1].parent.resolve())!r})\n"
+        "from libstdcxx.v6 import register_libstdcxx_printers\n"
+        "register_libstdcxx_printers(None)\n"
+    )

@@ -13,6 +13,7 @@ from unittest import mock
 
 from tinykv import cli
 from tinykv.build_failure import CompileError
+from tinykv.build import build
 from tinykv.console import Failure, UsageError
 from tinykv.grade import debug, task_process
 from tinykv.play.command import PORT
@@ -130,7 +131,9 @@ class DebuggerTest(CommandLineTest):
         self.file("a.cc", "#include <vector>\nstd::vector<int> v = {7};\nint main() {}\n")
         program = self.file("build/debug/bin/grade-1", "")
         subprocess.run(["c++", "-g", "a.cc", "-o", program], cwd=self.root, check=True)
-        self.run_command("debug", "--prepare")
+        self.build.side_effect = build
+        with mock.patch("tinykv.build.configure"), mock.patch("tinykv.build.compile_targets"):
+            self.run_command("debug", "--prepare")
         (launch,) = settings(".vscode/launch.json")["configurations"]
         self.assertIn(f"/{debug.PRINTERS}", str(launch["setupCommands"]))
         commands = [*debug.GDB_COMMANDS, "break main", "run", "print v"]

@@ -11,13 +11,11 @@ import json
 import os
 import shlex
 from collections.abc import Sequence
-from pathlib import Path
 
-from .. import build, setup, toolchain
+from .. import build, setup
 from ..console import Failure, say
 from ..files import write_atomically
 from ..flags import Parser
-from ..process import capture
 from ..workspace import Workspace
 from . import causes, points, verdicts
 from .result import Report
@@ -25,7 +23,7 @@ from .result import Report
 LAST_FAILURE = "build/last-failure.json"
 PROGRAM = "build/debug/last-failure"
 WRAPPER = "build/debug/last-failure.sh"
-PRINTERS = "build/debug/printers.py"
+PRINTERS = f"build/debug/{build.PRINTERS}"
 
 # Debug information names the sources by relative paths. The first command tells gdb where they
 # begin.
@@ -78,7 +76,7 @@ def last_failure(workspace: Workspace) -> tuple[points.Task, int]:
 
 
 def prepare(workspace: Workspace, task: points.Task, seed: int) -> None:
-    """Compiles the grader of a task, and writes PROGRAM, WRAPPER and PRINTERS. Errors: Failure."""
+    """Compiles the grader of a task, and writes PROGRAM and WRAPPER. Errors: Failure."""
     name = next(part.program for part in points.load(workspace).parts if part.id == task.part)
     build.build(workspace, "debug", [name])
     link = workspace.root / PROGRAM
@@ -87,22 +85,3 @@ def prepare(workspace: Workspace, task: points.Task, seed: int) -> None:
     # Without --no-shrink, a breakpoint would also stop in hundreds of smaller runs.
     flags = ["--task", task.id, "--seed-base", str(seed), "--seeds", "1", "--no-shrink"]
     write_atomically(workspace.root / WRAPPER, f'exec "$@" {shlex.join(flags)}\n')
-    write_atomically(workspace.root / PRINTERS, script_for_printers())
-
-
-def script_for_printers() -> str:
-    """Returns a script that lets gdb show the contents of strings and containers.
-
-    GCC comes with such printers, but gdb finds only those of the system's own GCC.
-    """
-    compiler = toolchain.compiler() or ["c++"]
-    # The compiler looks for this name in its folder PREFIX/lib/gcc/TARGET/VERSION.
-    status, share = capture([*compiler, "-print-file-name=../../../../share"])
-    found = sorted(Path(share).glob("gcc-*/python/libstdcxx")) if status == 0 else []
-    if not found:
-        return ""
-    return (
-        f"import sys\nsys.path.insert(0, {str(found[-1].parent.resolve())!r})\n"
-        "from libstdcxx.v6 import register_libstdcxx_printers\n"
-        "register_libstdcxx_printers(None)\n"
-    )
