@@ -10,7 +10,8 @@ NEEDED = (3, 15)
 TOO_OLD = """\
 tinykv: needs Python 3.15 or later, and python3 here is {}. See docs/book/setup.md.
 To install it in your home folder, with g++ 16 and CMake 4.4 if those are missing, run:
-  sh {}"""
+  sh {}
+If you have done that, run the command `export PATH=...` that it has printed."""
 
 if sys.version_info < NEEDED:
     # An old Python, such as the system's or that of a conda environment, may hide a new one.

@@ -13,7 +13,7 @@ SET_UP = Block(STUDENTS, "git init")
 UPDATE = Block(STUDENTS, "git pull")
 ONE_HOLE = Block(STUDENTS, "./tinykv solution")
 GRADE = Block(STUDENTS, "./tinykv grade 1")
-DEBUG = Block(STUDENTS, "gdb --args")
+DEBUG = Block(STUDENTS, "gdb -x")
 
 INSTRUCTORS = "docs/teach/course.md"
 HAND_OUT = Block(INSTRUCTORS, "--course ../course.toml")
@@ -58,7 +58,7 @@ def grade(check: Check) -> None:
     for line in re.findall(r"(?m)^(?:Next task|Begin with the hole|0 of 100).*", text_of(STUDENTS)):
         check.expect(line in output, f"the grading prints '{line}'", output)
     terminal.run("sudo apt-get install -y --no-install-recommends gdb")
-    output = terminal.follow(DEBUG, {"gdb --args": "</dev/null gdb --args"}, statuses=[0, 1])
+    output = terminal.follow(DEBUG, {"gdb -x": "</dev/null gdb -x"}, statuses=[0, 1])
     check.expect("Reading symbols from" in output, "gdb loads the grader", output)
 
 
