@@ -183,7 +183,7 @@ def commitment(random: Random, play: Play) -> Values:
         commits, rows = [after.members[leader]["commit"] for after in steps], []
         for number, stored in enumerate(on_majority(acks)[1:], start=1):
             reason = "own_term" if log[stored - 1] == start.term else "old_term"
-            why = f"Three members are known to have {entry(log, stored)}. $why_{reason}"
+            why = f"A majority is known to have {entry(log, stored)}. $why_{reason}"
             rows.append([number, *acks[number], commits[number], why])
         return {
             **{"logs": table_of({leader: log}), "leader": leader, "term": start.term},
