@@ -38,7 +38,9 @@ class PeerElectionsTest : public RegionLifeTest {
   Duration TimeUntilReplaced(StoreId leader) {
     const Duration began = clock_.Now();
     nodes_[leader]->wire->is_cut = true;
-    while (LeaderOf(1) == leader || LeaderOf(1) == 0) RunFor(milliseconds(1));
+    const auto is_replaced = [&] { return LeaderOf(1) != leader && LeaderOf(1) != 0; };
+    while (!is_replaced() && clock_.Now() - began < seconds(120)) RunFor(milliseconds(1));
+    EXPECT_TRUE(is_replaced());
     return clock_.Now() - began;
   }
   // Starts a store with an empty disk, as cluster.new does.
