@@ -16,6 +16,7 @@ from unittest import mock
 from product.check_manual.tests.test_links import LINK
 from product.package import archive, debs, launcher
 from tests.helpers import ScratchTest
+from tinykv import packages, setup
 from tinykv.cluster import installed, last_flags, plans, server, state
 from tinykv.cluster.plans import Options
 from tinykv.console import Failure
@@ -30,10 +31,15 @@ SECONDS_MAX = 300
 class ProgramsTest(ScratchTest):
     @classmethod
     def setUpClass(cls):
+        try:
+            setup.ensure({"patchelf": packages.DEB["patchelf"]})
+        except Failure as failure:
+            raise unittest.SkipTest(str(failure)) from failure
+        if shutil.which("patchelf") is None:  # The user provides all packages.
+            raise unittest.SkipTest("needs patchelf")
         scratch = Path(cls.enterClassContext(tempfile.TemporaryDirectory())).resolve()
         copies = archive.add_programs(here(), PROGRAMS, scratch / "made")
-        if shutil.which("patchelf"):  # Otherwise, the programs use the system's libraries.
-            archive.add_libraries(copies, scratch / "made")
+        archive.add_libraries(copies, scratch / "made")
         archive.add_documents(here(), scratch / "made")
         cls.archive = (scratch / "made").rename(scratch / "the archive")
 
