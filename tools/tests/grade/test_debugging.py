@@ -12,8 +12,8 @@ import unittest
 from unittest import mock
 
 from tinykv import cli
-from tinykv.build_failure import CompileError
 from tinykv.build import build
+from tinykv.build_failure import CompileError
 from tinykv.console import Failure, UsageError
 from tinykv.grade import debug, task_process
 from tinykv.play.command import PORT
