@@ -24,6 +24,7 @@ tinykv_library(stage3_checks
     checks/registrar.cc
     checks/roster.cc
     checks/store_check.cc
+    health/agreed_clock.cc
   DEPENDS stage3_history stage3_rebuild stage3_scheduler_service common_server)
 tinykv_library(stage3_deadlocks
   SOURCES deadlocks/deadlock_service.cc deadlocks/wait_graph.cc
@@ -33,7 +34,6 @@ tinykv_library(stage3_care
     check_in.cc
     checks/first_start.cc
     checks/scheduler_probe.cc
-    health/agreed_clock.cc
     health/facts.cc
     health/findings_board.cc
     health/health_watch.cc
