@@ -25,6 +25,7 @@ template <typename Request, typename Response>
 absl::StatusOr<bool> ContinueScan(const metapb::Region& region, Response& response,
                                   Request& request, EncodedKeys& keys) {
   if constexpr (std::is_same_v<Request, kvrpcpb::RawScanRequest>) {
+    if (!response.error().empty()) return false;  // The region may have keys.
     if (!response.kvs().empty() || !response.next_key().empty() || region.end_key().empty())
       return false;
     if (request.context().raw_mode() == kvrpcpb::RawEncodedBounds) {

@@ -48,6 +48,20 @@ TEST(ContinueScan, GoesBackwards) {
   EXPECT_FALSE(*ContinueScan(RegionBetween("c", "m"), response, request, keys));
 }
 
+TEST(ContinueScan, DoesNotSkipARegionThatHasRefusedARawScan) {
+  for (const auto mode : {kvrpcpb::RawRecords, kvrpcpb::RawPlainBounds}) {
+    kvrpcpb::RawScanRequest request;
+    request.mutable_context()->set_raw_mode(mode);
+    kvrpcpb::RawScanResponse response;
+    response.set_error("a table is corrupted");
+    EncodedKeys keys;
+    EXPECT_FALSE(*ContinueScan(RegionBetween("", "m"), response, request, keys));
+    EXPECT_EQ(request.start_key(), "");
+    response.Clear();
+    EXPECT_TRUE(*ContinueScan(RegionBetween("", "m"), response, request, keys));
+  }
+}
+
 // Nothing is skipped silently if a store reports nonsense.
 TEST(ContinueScan, FailsAtABoundThatIsNoEncodedKey) {
   kvrpcpb::ScanRequest request;

@@ -63,6 +63,29 @@ class RawKeysTest(ClusterTest):
         saved = self.must("directory", "dump", self.stores[0].data, "--cf", "lock")
         self.assertEqual(saved, raw[1])
 
+    def test_the_first_scan_of_a_client_is_refused_by_only_one_region(self):
+        self.begin(stores=1)
+        self.must("raw", "put", "a", "1")
+        self.split("b", "c", "d")
+        self.assertEqual(self.must("raw", "scan", "--limit", 1), "a\t1\n")
+        refused = 'tinykv_requests_total{method="RawScan",outcome="error"} 1'
+        self.assertIn(refused, self.stores[0].page("/metrics").splitlines())
+
+    def test_no_command_skips_a_region_whose_only_replica_is_corrupted(self):
+        self.begin(stores=1, stage=3)
+        self.split("m")
+        self.must("load", "-", typed=lines("v" * 100, 3000) + "z\t1\n")
+        self.must("compact")
+        store = self.stores[0]
+        store.kill()
+        table = max(store.data.glob("kv/*.sst"), key=lambda file: file.stat().st_size)
+        table.write_bytes(b"damage" + table.read_bytes()[6:])
+        store.start()
+        self.assertEqual(self.insist("get", "z"), "1\n")
+        for command in ("dump", "backup --to copy", "scan --count", "delete c --prefix"):
+            self.assertIn(table.name, self.ctl(*command.split()).stderr, command)
+            self.assertNotEqual(self.last.returncode, 0, command)
+
     def test_raw_keys_follow_snapshots_and_merges(self):
         self.begin(stores=1)
         self.split("customer-00100")
