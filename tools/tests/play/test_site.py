@@ -6,6 +6,7 @@ import base64
 import json
 import re
 import shutil
+import subprocess
 import tempfile
 import unittest
 from pathlib import Path
@@ -72,6 +73,21 @@ class PuzzlesTest(unittest.TestCase):
             playground.relinked("stage2/tour.html", '<a href="#a" title="play tour">a</a>', []),
             '<a href="../play/index.html?tour">a</a>',
         )
+
+
+@unittest.skipUnless(browser_cores.JSON_HEADERS.exists(), "needs ./tinykv setup")
+class SourcesTest(unittest.TestCase):
+    def test_they_compile_without_abseil(self) -> None:
+        """Unlike the tests below, this one also runs where Emscripten is missing."""
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tinykv-test-")))
+        for name, text in browser_cores.sources(here(), []).items():
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (folder / name).write_text(text)
+        (folder / "tree").symlink_to(here().root)
+        (folder / "include/nlohmann").symlink_to(browser_cores.JSON_HEADERS)
+        words = ["c++", "-std=c++20", "-fsyntax-only", "-Iinclude", "-Itree", *folder.glob("*.cc")]
+        done = subprocess.run(words, cwd=folder, capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
 
 
 @needs_browser
