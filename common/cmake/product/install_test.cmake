@@ -39,7 +39,7 @@ if(TinyKV_FOUND)
   endif()
 endif()
 ]])
-foreach(release 30b629e 7bcb23e7 ea0b741b 71fa1504 d11efada)
+foreach(release 30b629e 7bcb23e7 ea0b741b 71fa1504 d11efada 119de00d)
   set(released ${SOURCE}/tools/product/release_tests/${release}.cpp)
   file(APPEND ${folder}/program/CMakeLists.txt
        "add_executable(of-${release} \"${released}\")\ntarget_link_libraries(of-${release} TinyKV::tinykv)\n")

@@ -4,6 +4,7 @@ Build a checkout of the release. Then run this in the folder tools:
     python3 -m product.release_tests.record CHECKOUT product/release_tests/COMMIT.tar.xz
 
 Stage 4 needs format level 4, so earlier versions of this file wrote the archives before ea0b741b.
+The same holds for the archives without a continuous backup, which came with 1.2.0.
 """
 
 from __future__ import annotations
@@ -239,6 +240,31 @@ def record_stage(programs: Path, stage: int, folder: Path) -> None:
         note(servers, commands, folder / "answers.json")
 
 
+def record_continuous_backup(programs: Path, folder: Path) -> None:
+    """Writes a backup whose command was killed. dumps.json gets the cluster's data by timestamp."""
+    folder.mkdir()
+    dumps: dict[int, str] = {}
+    with Servers(programs, folder) as servers:
+        servers.start_stage(4, "--cluster.new", "true")
+        servers.wait_for_highest_level()
+        write(servers, 4)
+        servers.start("tinykv-ctl", "--address", servers.store, "backup", "--follow", "--to=backup")
+        servers.wait_for(lambda: servers.ctl("verify-backup", "backup")[0] == 0)
+        for changes in (
+            [],
+            [["put", "key/010", "long " * 100], ["put", "key/200", ""], ["delete", "key/011"]],
+            [["put", "key/011", "杭州"], ["delete", "key/200"]],
+        ):
+            run(servers, *changes)
+            moment = timestamp(servers)
+            dumps[moment] = servers.ctl("dump")[1]
+            servers.wait_until("dump", "--backup", str(folder / "backup"), "--at", str(moment))
+    for name in ("store", "scheduler"):
+        shutil.rmtree(folder / name)
+    (folder / "log").unlink()
+    (folder / "dumps.json").write_text(json.dumps(dumps))
+
+
 def tinykv(checkout: Path, *words: str | Path) -> int:
     """Runs ./tinykv of a checkout, and returns its exit status."""
     command = [sys.executable, "-B", checkout / "tools/main.py", *words]
@@ -296,15 +322,19 @@ def without_owner(entry: tarfile.TarInfo) -> tarfile.TarInfo:
 
 
 def main(checkout: Path, archive: Path) -> None:
-    """Writes a folder for each stage whose server is built, the course, and its solution."""
+    """Writes a folder for each built stage, a continuous backup, the course, and its solution."""
     programs = checkout / "build/release/bin"
     with tempfile.TemporaryDirectory() as root, tarfile.open(archive, "w:xz") as tar:
         for stage in (1, 2, 3, 4):
             if (programs / f"stage{stage}-server").exists():
                 record_stage(programs, stage, Path(root, f"stage{stage}"))
                 tar.add(Path(root, f"stage{stage}"), f"stage{stage}", filter=without_owner)
-        for name, record in (("course", record_course), ("solved", record_solution)):
-            record(checkout, Path(root, name))
+        for name, record, source in (
+            ("continuous", record_continuous_backup, programs),
+            ("course", record_course, checkout),
+            ("solved", record_solution, checkout),
+        ):
+            record(source, Path(root, name))
             tar.add(Path(root, name), name, filter=without_owner)
 
 

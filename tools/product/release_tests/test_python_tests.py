@@ -14,6 +14,7 @@ FOLDERS = {
     "ea0b741b": "tools/tests/python_client",
     "71fa1504": "tools/tests/python_client",
     "d11efada": "tools/product/python/tests",
+    "119de00d": "tools/product/python/tests",
 }
 
 # These tests expect a wrong result, or the refusal of something that now works.

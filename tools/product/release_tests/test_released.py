@@ -97,6 +97,23 @@ class Version11DataTest(Version10DataTest):
     release = "d11efada"
 
 
+class Version12DataTest(Version10DataTest):
+    release = "119de00d"
+
+    def test_the_continuous_backup_has_each_moment(self):
+        folder = self.root / "continuous"
+        dumps = json.loads((folder / "dumps.json").read_text())
+        self.assertEqual(len(set(dumps.values())), 3)
+        with Servers(PROGRAMS, folder) as servers:
+            self.assertEqual(servers.ctl("verify-backup", "backup")[0], 0)
+            for moment, dump in dumps.items():
+                self.assertEqual(servers.ctl("dump", "--backup=backup", "--at", moment), (0, dump))
+            servers.start_stage(4, "--cluster.new", "true")
+            servers.wait_for_highest_level()
+            self.assertEqual(servers.ctl("restore", "backup")[0], 0)
+            self.assertEqual(servers.ctl("dump"), (0, dumps[max(dumps, key=int)]))
+
+
 @needs(NAMES[3:])
 class LevelThreeDataTest(ReleaseTest):
     level = 3
@@ -208,6 +225,10 @@ class Version11LevelFourDataTest(Version10LevelFourDataTest):
     release = "d11efada"
 
 
+class Version12LevelFourDataTest(Version10LevelFourDataTest):
+    release = "119de00d"
+
+
 class ReleasedCourseTest(ReleaseTest):
     def test_the_settings_are_valid_and_are_written_again(self):
         file = self.root / "course/course.toml"
@@ -238,6 +259,10 @@ class Version10CourseTest(ReleasedCourseTest):
 
 class Version11CourseTest(ReleasedCourseTest):
     release = "d11efada"
+
+
+class Version12CourseTest(ReleasedCourseTest):
+    release = "119de00d"
 
 
 def gradebook(file):
