@@ -227,11 +227,6 @@ class Episodes {
   std::vector<Host*> Suspects() {
     std::vector<Host*> suspects = sickness_.sick;
     if (!sickness_.is_judged_by_effects) return suspects;
-    // A leader cannot tell whether a snapshot is only slow to build. So the manual says that the
-    // finding is about the follower that waits for it.
-    const Process& process = suspects[0]->process();
-    if (process.stalled_executor == "snapshot" && process.stall_hits > 0)
-      return IsScheduler(cluster_, *suspects[0]) ? cluster_.schedulers() : cluster_.stores();
     std::vector<Host*> hit = cluster_.servers();
     std::erase_if(hit, [&](const Host* other) { return HitsBetween(*suspects[0], *other) == 0; });
     if (hit.size() == 1) suspects.push_back(hit.front());
