@@ -95,11 +95,7 @@ def build(workspace: Workspace, puzzles: Sequence[Puzzle]) -> Path:
     if shutil.which("em++") is None:
         raise Failure("em++ is missing; install Emscripten")
     folder = workspace.build("playground")
-    files = sources(workspace, puzzles)
-    write_tree({name: File(text.encode(), 0o644) for name, text in files.items()}, folder)
-    for name, target in {"tree": workspace.root, "include/nlohmann": JSON_HEADERS}.items():
-        (folder / name).unlink(missing_ok=True)
-        (folder / name).symlink_to(target)
+    lay_out(workspace, puzzles, folder)
     output: list[str] = []
     with Step("compiling the cores and solving the puzzles") as step:
 
@@ -110,6 +106,15 @@ def build(workspace: Workspace, puzzles: Sequence[Puzzle]) -> Path:
         if follow(["ninja", "-C", folder, "-j", str(cores())], on_line) != 0:
             raise Failure("the playground could not be built; see above", "\n".join(output[-60:]))
     return folder
+
+
+def lay_out(workspace: Workspace, puzzles: Sequence[Puzzle], folder: Path) -> None:
+    """Writes the generated files to `folder`, and links to the files that they include."""
+    files = sources(workspace, puzzles)
+    write_tree({name: File(text.encode(), 0o644) for name, text in files.items()}, folder)
+    for name, target in {"tree": workspace.root, "include/nlohmann": JSON_HEADERS}.items():
+        (folder / name).unlink(missing_ok=True)
+        (folder / name).symlink_to(target)
 
 
 def sources(workspace: Workspace, puzzles: Sequence[Puzzle]) -> dict[str, str]:

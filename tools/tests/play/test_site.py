@@ -80,11 +80,7 @@ class SourcesTest(unittest.TestCase):
     def test_they_compile_without_abseil(self) -> None:
         """Unlike the tests below, this one also runs where Emscripten is missing."""
         folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tinykv-test-")))
-        for name, text in browser_cores.sources(here(), []).items():
-            (folder / name).parent.mkdir(parents=True, exist_ok=True)
-            (folder / name).write_text(text)
-        (folder / "tree").symlink_to(here().root)
-        (folder / "include/nlohmann").symlink_to(browser_cores.JSON_HEADERS)
+        browser_cores.lay_out(here(), [], folder)
         words = ["c++", "-std=c++20", "-fsyntax-only", "-Iinclude", "-Itree", *folder.glob("*.cc")]
         done = subprocess.run(words, cwd=folder, capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
