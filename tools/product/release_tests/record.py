@@ -3,8 +3,8 @@
 Build a checkout of the release. Then run this in the folder tools:
     python3 -m product.release_tests.record CHECKOUT product/release_tests/COMMIT.tar.xz
 
-Stage 4 needs format level 4, so earlier versions of this file wrote the archives before ea0b741b.
-The same holds for the archives without a continuous backup, which came with 1.2.0.
+It records a continuous backup, so it needs release 1.2.0 or a later one. Earlier versions of this
+file wrote the older archives.
 """
 
 from __future__ import annotations
