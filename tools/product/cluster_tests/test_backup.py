@@ -161,7 +161,7 @@ class BackupTest(BackupSteps):
         for store in self.stores:
             store.fault("sync", 0)
         self.assert_refused("with --resume", "restore", "tuesday")
-        leader = self.objects("region", "list")[-1]["leader"]
+        leader = self.ctl.region_of("zzz")["leader"]
         next(store for store in self.stores if store.id() == leader).kill()
         self.run_manual("Restoring", block=1)
         self.assertTrue(self.must("dump") == before)

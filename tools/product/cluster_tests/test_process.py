@@ -105,23 +105,14 @@ class HandoverTest(ClusterTest):
         return [region["leader"] for region in self.objects("region", "list")]
 
     def test_a_store_hands_over_its_regions(self):
-        self.begin()
+        self.begin(store_flags=self.PATIENT)
         self.split("c", "e", "g", "i", "k")
-        first = self.stores[0]
-        first.kill()
-        first.flags += self.PATIENT
-        first.start()
-        number = first.id()
-        regions = [region["region"] for region in self.objects("region", "list")]
-
-        def leads_a_region():
-            self.ctl("region", "transfer", regions[0], number)
-            return self.leaders()[0] == number
-
-        self.wait_until(leads_a_region)
-        self.assertEqual(stop(first), 0)
+        # Balancing may still move leaderships, but it leaves one with the store that has the most.
+        leaders = self.leaders()
+        store = max(self.stores, key=lambda one: leaders.count(one.id()))
+        self.assertEqual(stop(store), 0)
         self.assertRegex(
-            first.log(), r"handed over leaderships regions=[1-9]\d* without_successor=0"
+            store.log(), r"handed over leaderships regions=[1-9]\d* without_successor=0"
         )
         for key in "acegik":
             self.insist("put", key, "2")
