@@ -62,6 +62,9 @@ target_compile_definitions(tinykv_flags INTERFACE ASIO_NO_DEPRECATED ASIO_HAS_ST
 target_link_libraries(tinykv_flags INTERFACE Threads::Threads)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   target_compile_options(tinykv_flags INTERFACE -Wthread-safety)
+  # Debian's RapidCheck uses std::aligned_storage, which C++23 deprecates. Unlike g++, clang reports this even in a
+  # system header. The builds with g++ still find deprecated names in our own code.
+  target_compile_options(tinykv_flags INTERFACE -Wno-deprecated-declarations)
   # Debian's Asio does not detect that clang supports coroutines. It also expects the
   # coroutines of clang's own standard library, but those of libstdc++ work too.
   target_compile_definitions(tinykv_flags INTERFACE ASIO_HAS_CO_AWAIT=1 ASIO_HAS_STD_COROUTINE=1)
