@@ -2,7 +2,9 @@
 
 #include <google/protobuf/reflection.h>
 
+#include <array>
 #include <cstdint>
+#include <limits>
 #include <utility>
 #include <vector>
 
@@ -71,7 +73,6 @@ void Set(const Slot& slot, void (Reflection::*single)(Message*, const FieldDescr
 }
 
 // Appends an empty value to a repeated field.
-// REQUIRES: the field has one of the types that TinyKV's messages repeat.
 void AddEmpty(Message& owner, const FieldDescriptor* field) {
   const Reflection& reflection = *owner.GetReflection();
   switch (field->cpp_type()) {
@@ -81,9 +82,19 @@ void AddEmpty(Message& owner, const FieldDescriptor* field) {
       return reflection.AddUInt32(&owner, field, 0);
     case FieldDescriptor::CPPTYPE_UINT64:
       return reflection.AddUInt64(&owner, field, 0);
+    case FieldDescriptor::CPPTYPE_INT32:
+      return reflection.AddInt32(&owner, field, 0);
+    case FieldDescriptor::CPPTYPE_INT64:
+      return reflection.AddInt64(&owner, field, 0);
+    case FieldDescriptor::CPPTYPE_FLOAT:
+      return reflection.AddFloat(&owner, field, 0);
+    case FieldDescriptor::CPPTYPE_DOUBLE:
+      return reflection.AddDouble(&owner, field, 0);
+    case FieldDescriptor::CPPTYPE_BOOL:
+      return reflection.AddBool(&owner, field, false);
     case FieldDescriptor::CPPTYPE_ENUM:
       return reflection.AddEnumValue(&owner, field, 0);
-    default:
+    case FieldDescriptor::CPPTYPE_MESSAGE:
       reflection.AddMessage(&owner, field);
   }
 }
@@ -132,6 +143,16 @@ void ChangeNumber(const Slot& slot, const Slot& source, Random& random,
   Set(slot, set, is_copy ? old : static_cast<T>(Changed(static_cast<uint64_t>(old), random)));
 }
 
+// Returns a number between 0 and 1, or sometimes one that the code may not expect.
+template <typename T>
+T AnyFraction(Random& random) {
+  using Limits = std::numeric_limits<T>;
+  constexpr std::array<T, 4> kUnusual = {-1, Limits::max(), Limits::infinity(),
+                                         Limits::quiet_NaN()};
+  if (random.OneIn(4)) return kUnusual[random.Uniform(kUnusual.size())];
+  return static_cast<T>(random.Uniform(101)) / 100;
+}
+
 void ChangeString(const Slot& slot, const Slot& source, BytesMutator mutate_bytes) {
   std::string bytes = Get(source, &Reflection::GetString);
   if (&source == &slot) mutate_bytes(bytes);
@@ -152,6 +173,10 @@ void Change(const Slot& slot, const Slot& source, Random& random, BytesMutator m
       return ChangeNumber(slot, source, random, &Reflection::GetInt64, &Reflection::SetInt64);
     case FieldDescriptor::CPPTYPE_INT32:
       return ChangeNumber(slot, source, random, &Reflection::GetInt32, &Reflection::SetInt32);
+    case FieldDescriptor::CPPTYPE_FLOAT:
+      return Set(slot, &Reflection::SetFloat, AnyFraction<float>(random));
+    case FieldDescriptor::CPPTYPE_DOUBLE:
+      return Set(slot, &Reflection::SetDouble, AnyFraction<double>(random));
     case FieldDescriptor::CPPTYPE_BOOL:
       return Set(slot, &Reflection::SetBool, !Get(slot, &Reflection::GetBool));
     case FieldDescriptor::CPPTYPE_STRING:
@@ -162,7 +187,7 @@ void Change(const Slot& slot, const Slot& source, Random& random, BytesMutator m
       const int unknown = static_cast<int>(Changed(known, random));
       return Set(slot, &Reflection::SetEnumValue, random.OneIn(8) ? unknown : known);
     }
-    default:
+    case FieldDescriptor::CPPTYPE_MESSAGE:
       slot.message();  // This creates the message if it is absent.
   }
 }
