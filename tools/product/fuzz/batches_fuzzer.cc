@@ -111,7 +111,8 @@ absl::Status RunBatches(const BatchesInput& input) {
   CallRules rules = {.guard = guard,
                      .requests = {kBudgetBytes, Duration::zero(), clock},
                      .responses = {kBudgetBytes, Duration::zero(), clock},
-                     .data_directory = ""};
+                     .data_directory = "",
+                     .request_bytes_max = kBudgetBytes};  // Every server has such a limit.
   // A get ends at once, and a put ends when the input says so.
   std::vector<UnaryCall*> puts;
   const Rpc::Stream serve =
