@@ -31,6 +31,7 @@ if(PROJECT_IS_TOP_LEVEL AND TINYKV_UNITY)
 endif()
 
 # At -O1, g++ sees too little to tell whether these warnings are true. Only students' files get them there.
+# CI does not fail on them in a hand-out; DOUBTFUL in tools/tinykv/build.py has the same names.
 set(TINYKV_DOUBTFUL_WARNINGS "")
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   set(TINYKV_DOUBTFUL_WARNINGS array-bounds maybe-uninitialized stringop-overflow stringop-overread)

@@ -40,13 +40,10 @@ endif()
 
 include(${CMAKE_CURRENT_LIST_DIR}/dependencies.cmake)
 
-# Compilers have false warnings, so warnings are errors only in CI. It sets the environment variable.
-option(TINYKV_WERROR "treat warnings as errors" $ENV{TINYKV_WERROR})
-
+# CI has the same flags as any other checkout, so they share a compiler cache. It finds warnings in the build's output.
 add_library(tinykv_flags INTERFACE)
 target_include_directories(tinykv_flags INTERFACE ${PROJECT_SOURCE_DIR})
-target_compile_options(tinykv_flags INTERFACE -Wall -Wextra -Wshadow -Wnon-virtual-dtor
-  $<$<BOOL:${TINYKV_WERROR}>:-Werror>)
+target_compile_options(tinykv_flags INTERFACE -Wall -Wextra -Wshadow -Wnon-virtual-dtor)
 # A unity build includes the .cc files. g++ then warns about types that use their unnamed
 # namespaces, as it does for headers.
 target_compile_options(tinykv_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
@@ -122,7 +119,7 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/HANDOUT)
     list(APPEND TINYKV_HOLE_FLAGS -Wno-unused-private-field)
   endif()
   foreach(warning ${TINYKV_DOUBTFUL_WARNINGS})
-    list(APPEND TINYKV_HOLE_FLAGS -W${warning} -Wno-error=${warning})
+    list(APPEND TINYKV_HOLE_FLAGS -W${warning})
   endforeach()
 endif()
 
