@@ -33,11 +33,12 @@ jobs:
     env:
       CCACHE_DIR: /tmp/ccache
       CCACHE_MAXSIZE: 2G
-      TINYKV_WERROR: 1
+      CCACHE_COMPILERCHECK: "%compiler% --version"  # Each job installs the compiler, which changes its date.
+      TINYKV_FAIL_ON_WARNINGS: 1
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0  # lint --new compares with the release 30b629e.
+          fetch-depth: 0  # lint --new compares with earlier commits.
       - if: matrix.name == 'clients'
         uses: actions/setup-python@v6
         with:

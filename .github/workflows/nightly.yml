@@ -28,6 +28,7 @@ jobs:
           - {name: walk through the track, command: handout --walk --track engine --seed-base "$SEED"}
           - {name: properties, command: test --all}
           - {name: engine with asan, command: test --preset asan --label lsm, scale: 2}
+          - {name: lint of all new files, command: lint --new --unchanged}
           - {name: fuzzers, command: fuzz --seconds 60}
           - {name: right variants, command: mutants --variants --jobs 4 --json report.json}
           - {name: generated mutants, command: mutants --generate --jobs 4 --json report.json}
@@ -45,9 +46,12 @@ jobs:
     env:
       CCACHE_DIR: /tmp/ccache
       CCACHE_MAXSIZE: 2G
-      TINYKV_WERROR: 1
+      CCACHE_COMPILERCHECK: "%compiler% --version"  # Each job installs the compiler, which changes its date.
+      TINYKV_FAIL_ON_WARNINGS: 1
     steps:
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0  # lint --new compares with earlier commits.
       - if: startsWith(matrix.name, 'clients')
         uses: actions/setup-python@v6
         with:

@@ -1,16 +1,17 @@
 """Checks the files that were added after the commit RELEASE: ./tinykv lint --new.
 
-C++ files get clang-tidy. Python files get ruff, and all but tests get mypy. Older files are exempt,
-also after a move.
+Python files get ruff, and all but tests get mypy. C++ files get clang-tidy, but only if they differ
+from the commit CLEAN, because it is slow. Older files are exempt, also after a move.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 
-from tinykv.console import Failure, say
+from tinykv.console import Failure
 from tinykv.files import cache_folder, listed
 from tinykv.flags import Parser
 from tinykv.git import git
@@ -25,6 +26,13 @@ from .clients import own_client
 
 # This does not move with later releases, so that a file that has passed the checks keeps them.
 RELEASE = "30b629e"
+
+# ./tinykv lint --new has passed at this commit. docs/internals/testing.md says when to move it.
+CLEAN = "38c547d4"
+
+# These files have the checks, the version and the flags of clang-tidy. If one differs from CLEAN,
+# any file may have a new finding.
+SETTINGS = {".clang-tidy", "tools/tinykv/lint/clang_tidy.py"}
 
 PYTHON_TOOLS = (
     *("ruff==0.17.9", "mypy==2.5.0"),
@@ -44,27 +52,35 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     lint.add_flags(parser)
     about = f"run only clang-tidy, ruff and mypy, on the files added after {RELEASE}"
     parser.add_argument("--new", action="store_true", help=about)
+    about = f"with --new: also give clang-tidy the files that are the same as in {CLEAN}"
+    parser.add_argument("--unchanged", action="store_true", help=about)
     options = parser.parse(words)
+    if options.unchanged and not options.new:
+        parser.error("--unchanged needs --new")
     lint.prepare(workspace, options)
     if not options.new:
         return lint.run(workspace, lint.all_checks(workspace))
-    if (added := added_since(workspace, RELEASE)) is None:
-        say(f"skipped: the history of this checkout lacks commit {RELEASE}")
-        return 0
-    return lint.run(workspace, checks_of(workspace, added))
+    added = added_since(workspace, RELEASE)
+    changed = added if options.unchanged else not_known_as_clean(workspace, added, CLEAN)
+    return lint.run(workspace, checks_of(workspace, added, changed))
 
 
-def added_since(workspace: Workspace, release: str) -> list[str] | None:
-    """Returns the files that are newer than a commit, or None if git does not know the commit."""
+def ask_git(workspace: Workspace, *command: str) -> list[str]:
+    """Returns the words that git prints with -z. Errors: Failure."""
+    answer = git(workspace.root, *command)
+    if answer.returncode != 0:
+        raise Failure(f"git {command[0]} failed: {answer.stderr.strip()}")
+    return [word.strip("\n") for word in answer.stdout.split("\0")]
 
-    def words(*command: str) -> list[str]:
-        answer = git(workspace.root, *command)
-        if answer.returncode != 0:
-            raise Failure(f"git {command[0]} failed: {answer.stderr.strip()}")
-        return [word.strip("\n") for word in answer.stdout.split("\0")]
 
+def added_since(workspace: Workspace, release: str) -> list[str]:
+    """Returns the files that are newer than a commit. Errors: Failure."""
     if git(workspace.root, "merge-base", "--is-ancestor", release, "HEAD").returncode != 0:
-        return None
+        raise Failure(
+            f"lint --new needs the history since commit {release}; in a shallow clone, run"
+            " git fetch --unshallow"
+        )
+    words = partial(ask_git, workspace)
     old = set(words("ls-tree", "-r", "-z", "--name-only", release))
     # Follow the moves commit by commit, because a file may have changed a lot since its move.
     only_moves = ("-z", "--find-renames", "--diff-filter=R", "--name-status", "-l0")
@@ -77,9 +93,21 @@ def added_since(workspace: Workspace, release: str) -> list[str] | None:
     return [name for name in listed(workspace) if name not in old]
 
 
-def checks_of(workspace: Workspace, files: list[str]) -> list[Check]:
-    """Returns the checks of these files."""
-    cpp = [name for name in files if name.endswith((".h", ".cc"))]
+def not_known_as_clean(workspace: Workspace, files: list[str], clean: str) -> list[str]:
+    """Returns those of `files` that differ from the commit `clean`.
+
+    Returns all if the SETTINGS differ, or if the commit is unknown, as after a rebase.
+    """
+    if git(workspace.root, "cat-file", "-e", f"{clean}^{{commit}}").returncode != 0:
+        return files
+    same = set(ask_git(workspace, "ls-tree", "-r", "-z", "--name-only", clean))
+    same -= set(ask_git(workspace, "diff", "-z", "--name-only", "--no-renames", clean, "--"))
+    return [name for name in files if name not in same] if same >= SETTINGS else files
+
+
+def checks_of(workspace: Workspace, files: list[str], changed: list[str]) -> list[Check]:
+    """Returns the checks of the Python files in `files`, and of the C++ files in `changed`."""
+    cpp = [name for name in changed if name.endswith((".h", ".cc"))]
     python = [name for name in files if name.endswith(".py")]
     typed = [name for name in python if not TESTS.search(name)]
     cache = cache_folder()

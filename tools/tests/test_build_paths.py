@@ -68,6 +68,25 @@ class RefusedPathTest(ScratchTest):
             self.assertEqual(text.getvalue().count("contains '&'; install ccache"), count)
 
 
+class WarningTest(ScratchTest):
+    def test_warnings_of_other_tools_of_generated_code_and_doubtful_ones_do_not_count(self):
+        lines = [
+            "[1/4] Building CXX object proto/CMakeFiles/raft_proto.dir/raft_proto.cc.o",
+            "a.pb.cc:1:2: warning: 'f' is deprecated [-Wdeprecated-declarations]",
+            "[2/4] Building CXX object doubtful.o",
+            "a.cc:1:2: warning: array subscript 3 is outside array bounds [-Warray-bounds=]",
+            '    1 | puts("a: warning: b");',
+            "[3/4] Building CXX object shadow.o",
+            "b.cc:1:2: warning: declaration of 'a' shadows a parameter [-Wshadow]",
+            "[4/4] Linking CXX executable bin/a",
+            "mold: warning: a text relocation",
+        ]
+        found = build.objects_with_warnings(self.workspace, lines)
+        self.assertEqual(found, {"doubtful.o", "shadow.o"})
+        self.file("HANDOUT")
+        self.assertEqual(build.objects_with_warnings(Workspace(self.root), lines), {"shadow.o"})
+
+
 @unittest.skipUnless(all(map(shutil.which, TOOLS)), "needs ./tinykv setup")
 class SpecialPathTest(ScratchTest):
     def setUp(self):
@@ -93,6 +112,19 @@ class SpecialPathTest(ScratchTest):
         folder = self.workspace.build("nogrpc")
         paths = [*folder.glob("part/**/*.o"), *folder.glob("proto/**/*.pb.h")]
         return {(path.name, path.stat().st_mtime_ns) for path in paths}
+
+    def test_in_ci_a_warning_fails_each_build_also_if_it_comes_from_the_cache(self):
+        self.file("part/given.cc", "int Given() { int unused; return 2; }\n")
+        with mock.patch.dict(os.environ, {build.FAIL_ON_WARNINGS: "0"}):
+            self.assertIn("program_all.cc.o", self.build())
+        next(self.root.rglob("program_all.cc.o")).unlink()
+        self.enterContext(mock.patch.dict(os.environ, {build.FAIL_ON_WARNINGS: "1"}))
+        for _ in range(2):
+            with self.assertRaisesRegex(Failure, "the compiler has warned") as caught:
+                self.build()
+            self.assertIn("[-Wunused-variable]", caught.exception.details)
+        self.file("part/given.cc", "int Given() { return 2; }\n")
+        self.assertEqual(self.build(), {"program_all.cc.o"})
 
     def test_a_build_repeats_only_the_steps_whose_inputs_have_changed(self):
         self.assertIn("own.cc.o", self.build())

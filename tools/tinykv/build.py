@@ -45,6 +45,14 @@ BIN = {
 
 # Ninja prints "[12/80] Building …" before each step. All other lines are compiler output.
 PROGRESS = re.compile(r"^\[(\d+)/(\d+)\] ")
+OBJECT = re.compile(r"Building CXX object (.+)")
+WARNING = re.compile(r"\S.*: warning: ")  # Quoted source lines begin with a space.
+
+# CI sets this variable to 1. -Werror would change the flags, so CI could not use the compiler cache
+# of an ordinary build. ccache repeats the warnings of each result.
+FAIL_ON_WARNINGS = "TINYKV_FAIL_ON_WARNINGS"
+# In a hand-out, students' files get TINYKV_DOUBTFUL_WARNINGS of common/cmake/build_time.cmake.
+DOUBTFUL = re.compile(r"\[-W(array-bounds|maybe-uninitialized|stringop-over(flow|read))=?\]$")
 
 # Each build of the preset debug writes this script for gdb into its folder.
 PRINTERS = "printers.py"
@@ -284,12 +292,14 @@ def compile_targets(
     command = [toolchain.cmake(), "--build", folder, "--parallel", str(cores())]
     if targets:
         command += ["--target", *targets]
+    lines: list[str] = []
     said: list[str] = []
     steps = 0
     with Step(f"building {name or ' and '.join(targets) or preset}") as step:
 
         def on_line(line: str) -> None:
             nonlocal steps
+            lines.append(line)
             if match := PROGRESS.match(line):
                 steps += 1
                 # Steps take from milliseconds to a minute, so they give no estimate of the rest.
@@ -303,11 +313,31 @@ def compile_targets(
         kills = machine.oom_kills()
         if follow(command, on_line, cwd=workspace.root, env=environment) != 0:
             raise build_failure.of_build(workspace, folder, said, machine.oom_kills() - kills)
+        warned = objects_with_warnings(workspace, lines)
+        if warned and os.environ.get(FAIL_ON_WARNINGS) == "1":
+            for file in warned:
+                (folder / file).unlink()  # Otherwise, the next build would succeed.
+            message = f"the compiler has warned, and {FAIL_ON_WARNINGS} is set; see above"
+            raise Failure(message, "\n".join(said))
         step.result("up to date" if steps == 0 else f"{steps} steps")
     for line in said:  # Warnings of cmake or the linker.
         print(line)
     for sentence in compiler_errors.about_warnings(workspace, "\n".join(said)):
         say(sentence)
+
+
+def objects_with_warnings(workspace: Workspace, lines: Sequence[str]) -> set[str]:
+    """Returns the objects for which ninja's output has a warning, except for code of protoc."""
+    found = set()
+    current = ""
+    for line in lines:
+        if PROGRESS.match(line):
+            step = OBJECT.search(line)
+            current = step[1] if step and "_proto.dir/" not in line else ""
+        elif current and WARNING.match(line):
+            if not (workspace.is_handout and DOUBTFUL.search(line)):
+                found.add(current)
+    return found
 
 
 def cache_settings(workspace: Workspace) -> dict[str, str]:

@@ -23,7 +23,9 @@ SETTINGS = ("usr/local/share/ca-certificates/**/*.crt", "etc/pip.conf", "etc/con
 
 def variables() -> dict[str, str]:
     """Returns the host's variables for proxies, registries, trusted authorities and warnings."""
-    wanted = re.compile(r"(?i)(https?|no)_proxy|pip_index_url|npm_config_registry|tinykv_werror")
+    wanted = re.compile(
+        r"(?i)(https?|no)_proxy|pip_index_url|npm_config_registry|tinykv_fail_on_warnings"
+    )
     return {
         name: value
         for name, value in os.environ.items()

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from product import new_files
 from tests.helpers import ScratchTest, git
+from tinykv.console import Failure
 from tinykv.lint import clang_tidy
+from tinykv.workspace import Workspace, here
 
 
 class AddedTest(ScratchTest):
@@ -13,6 +15,8 @@ class AddedTest(ScratchTest):
         git(self.root, "init")
         self.file("old.cc", "int old;\n" * 20)
         self.file("kept.py", "kept = 1\n" * 20)
+        for name in new_files.SETTINGS:
+            self.file(name)
         self.release = self.commit()
 
     def commit(self) -> str:
@@ -20,7 +24,7 @@ class AddedTest(ScratchTest):
         git(self.root, "commit", "--message", "a step")
         return git(self.root, "rev-parse", "HEAD").strip()
 
-    def added(self) -> list[str] | None:
+    def added(self) -> list[str]:
         return new_files.added_since(self.workspace, self.release)
 
     def test_new_files_count_with_and_without_a_commit(self) -> None:
@@ -42,8 +46,36 @@ class AddedTest(ScratchTest):
         git(self.root, "mv", "kept.py", "staged.py")
         self.assertEqual(self.added(), ["newer.cc", "old.cc"])
 
-    def test_without_the_release_nothing_is_known(self) -> None:
-        self.assertIsNone(new_files.added_since(self.workspace, "0123abc"))
+    def test_a_shallow_clone_is_refused(self) -> None:
+        self.file("new.cc")
+        self.commit()
+        git(self.root, "clone", "--depth=1", self.root.as_uri(), "shallow")
+        with self.assertRaisesRegex(Failure, "git fetch --unshallow"):
+            new_files.added_since(Workspace(self.root / "shallow"), self.release)
+
+    def to_check(self, clean: str) -> list[str]:
+        return new_files.not_known_as_clean(self.workspace, self.added(), clean)
+
+    def test_only_new_files_that_differ_from_the_clean_commit_are_checked(self) -> None:
+        for name in ("same.cc", "committed.cc", "edited.h"):
+            self.file(name, f"// {name}\n")
+        clean = self.commit()
+        self.assertEqual(self.to_check(clean), [])
+        self.file("committed.cc", "int a;\n")
+        self.commit()
+        for name in ("edited.h", "old.cc", "untracked.cc"):
+            self.file(name, "int b;\n")
+        self.assertEqual(self.to_check(clean), ["committed.cc", "edited.h", "untracked.cc"])
+
+    def test_all_are_checked_with_other_settings_or_without_the_clean_commit(self) -> None:
+        self.file("same.cc")
+        clean = self.commit()
+        self.assertEqual(self.to_check("0123abc"), ["same.cc"])
+        for name in new_files.SETTINGS:
+            self.assertTrue((here().root / name).is_file(), name)
+            self.file(name, "other")
+            self.assertEqual(self.to_check(clean), ["same.cc"])
+            self.file(name)
 
 
 class HeaderTest(ScratchTest):

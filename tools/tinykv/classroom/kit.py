@@ -101,7 +101,7 @@ def prepare(release: Workspace, parts: Sequence[str]) -> Kit:
         words = [sys.executable, "tools/main.py", "build"]
         words += [f"--target={part.program}" for part in manifest.parts if part.id in wanted]
         # A warning must not cost points, even if the instructor's environment makes it an error.
-        if follow(words, say, cwd=root, env={"TINYKV_WERROR": "0"}) != 0:
+        if follow(words, say, cwd=root, env={"TINYKV_FAIL_ON_WARNINGS": "0"}) != 0:
             raise Failure(f"the release does not build in {shown(root)}; see above")
     finally:
         os.umask(umask)
