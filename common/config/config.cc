@@ -231,14 +231,8 @@ void Config::AddSize(std::string name, uint64_t* field, Range<uint64_t> range, s
 void Config::AddDuration(std::string name, Duration* field, Range<Duration> range,
                          std::string help) {
   AddKey({std::move(name), Type::kDuration, std::move(help), FormatDuration(*field),
-          [field, range](std::string_view text) {
-            const std::optional<Duration> value = ParseTimeSpan(text);
-            if (!value) {
-              return InvalidArgument(
-                  Quote(text), " is not a time; write a number with ms, s, m, h or d as in \"5s\"");
-            }
-            TKV_RETURN_IF_ERROR(CheckRange(text, *value, range, FormatDuration));
-            *field = *value;
+          [field, range](std::string_view text) -> absl::Status {
+            TKV_ASSIGN_OR_RETURN(*field, ParseDuration(text, range));
             return absl::OkStatus();
           }});
 }
@@ -280,6 +274,16 @@ std::string DidYouMean(std::string_view wrong, const std::vector<std::string>& n
     nearest = name;
   }
   return nearest.empty() ? "" : Concat("; did you mean ", Quote(nearest), "?");
+}
+
+absl::StatusOr<Duration> ParseDuration(std::string_view text, Config::Range<Duration> range) {
+  const std::optional<Duration> value = ParseTimeSpan(text);
+  if (!value) {
+    return InvalidArgument(Quote(text),
+                           " is not a time; write a number with ms, s, m, h or d as in \"5s\"");
+  }
+  TKV_RETURN_IF_ERROR(CheckRange(text, *value, range, FormatDuration));
+  return *value;
 }
 
 std::string FormatSize(uint64_t bytes) { return FormatWithUnit(bytes, kSizeUnits); }

@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "common/env/clock.h"
 
 namespace tinykv {
@@ -56,7 +57,7 @@ class Config {
   void AddCount(std::string name, uint64_t* field, Range<uint64_t> range, std::string help);
   // Adds a number of bytes, such as 67108864 or "64MiB". Units: KiB, MiB, GiB.
   void AddSize(std::string name, uint64_t* field, Range<uint64_t> range, std::string help);
-  // Adds a duration, such as "5s". Units: ms, s, m, h.
+  // Adds a duration, such as "5s". ParseDuration() reads it.
   void AddDuration(std::string name, Duration* field, Range<Duration> range, std::string help);
 
   // Returns all keys in the order in which they were added.
@@ -82,6 +83,12 @@ Config::Check OneOf(std::vector<std::string> choices);
 // Returns a text that suggests the most similar of `names`, or "" if none is similar. For "lisen",
 // the text is '; did you mean "listen"?'.
 std::string DidYouMean(std::string_view wrong, const std::vector<std::string>& names);
+
+// Parses a time such as "500ms", "1.5h", "1h30m" or "7d", for all settings and flags. Only 0 needs
+// no unit. Errors: kInvalidArgument, also if the time is not in `range`.
+absl::StatusOr<Duration> ParseDuration(std::string_view text,
+                                       Config::Range<Duration> range = {Duration::zero(),
+                                                                        Duration::max()});
 
 // Formats a number of bytes with the largest unit that gives a whole number: 67108864 becomes
 // "64MiB", and 1000 becomes "1000".

@@ -106,6 +106,19 @@ TEST_F(TxnCtl, UsesTransactionsByDefault) {
   EXPECT_TRUE(Contains(wrong.err, "nothing was written")) << wrong.err;
 }
 
+TEST_F(TxnCtl, ListsAllPairsAndVersionsForAProgram) {
+  std::string lines;
+  for (int i = 1000; i < 3500; ++i) lines += Concat("k", i, "\tv\n");
+  ASSERT_EQ(Command({"load", "-"}, lines).exit, 0);
+  EXPECT_TRUE(Command({"txn"}, "begin\nscan\n").out.ends_with(lines));
+
+  std::string puts;
+  for (int i = 0; i < 101; ++i) puts += "put often 1\n";
+  ASSERT_EQ(Command({}, puts).exit, 0);
+  EXPECT_GE(ParseJsonLines(Command({"--json", "mvcc", "often"}).out).size(), 101u);
+  EXPECT_TRUE(Contains(Command({"mvcc", "often", "--limit", "100"}).err, "there are more"));
+}
+
 TEST_F(TxnCtl, WritesOnlyIfTheKeyIsAsExpected) {
   EXPECT_EQ(Command({"put", "k", "1", "--if-value", ""}).err,
             "not written: the key does not exist\n");
@@ -164,9 +177,11 @@ TEST_F(TxnCtl, RunsASession) {
 
 TEST_F(TxnCtl, ChoosesTheLevelOfASessionOrOfOneTransaction) {
 #ifdef TINYKV_PRODUCT
-  EXPECT_TRUE(Contains(CommitAfterAPhantom("", "begin serializable"), "room/bob"));
+  EXPECT_TRUE(Contains(CommitAfterAPhantom("", "begin"), "room/bob"));
+  EXPECT_TRUE(Contains(CommitAfterAPhantom("snapshot", "begin serializable"), "room/bob"));
   EXPECT_TRUE(Contains(CommitAfterAPhantom("serializable", "begin"), "room/bob"));
 #else
+  EXPECT_EQ(Command({"txn"}, "begin\nget room/bob\nput room/bob 0\ncommit\n").exit, 0);
   const std::string refusal = "has no serializable transactions";
   EXPECT_TRUE(
       Contains(Command({"txn"}, "begin serializable\nput room/ann 1\ncommit\n").err, refusal));
@@ -175,7 +190,7 @@ TEST_F(TxnCtl, ChoosesTheLevelOfASessionOrOfOneTransaction) {
   EXPECT_TRUE(Contains(Command({"txn"}, "begin strict\nput room/ann 1\ncommit\n").err, "no level"));
   EXPECT_EQ(Command({"txn", "--isolation", "strict"}).exit, 2);
   EXPECT_EQ(Command({"get", "room/ann"}).exit, 1);
-  EXPECT_EQ(CommitAfterAPhantom("", "begin"), "");
+  EXPECT_EQ(CommitAfterAPhantom("snapshot", "begin"), "");
   EXPECT_EQ(CommitAfterAPhantom("serializable", "begin snapshot"), "");
 }
 

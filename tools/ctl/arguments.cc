@@ -1,7 +1,6 @@
 #include "tools/ctl/arguments.h"
 
 #include <algorithm>
-#include <map>
 
 #include <CLI/CLI.hpp>
 
@@ -60,16 +59,27 @@ ExitCode RunWithKeptClients(Session& session, const Arguments& arguments) {
 
 }  // namespace
 
-void AddTtl(CLI::App& command, Arguments& arguments) {
-  const std::map<std::string, int64_t> units = {{"s", 1}, {"m", 60}, {"h", 3600}, {"d", 86'400}};
-  CLI::AsNumberWithUnit with_unit(
-      units, CLI::AsNumberWithUnit::Options(CLI::AsNumberWithUnit::UNIT_REQUIRED));
-  with_unit.description("");  // The help text below explains the units.
-  command
-      .add_option("--ttl", arguments.ttl_seconds,
-                  "The raw key expires after this time, such as 30s, 5m, 2h or 7d")
-      ->transform(with_unit)
+CLI::Option* AddDuration(CLI::App& command, const char* name, std::optional<Duration>& time,
+                         const char* help, Config::Range<Duration> range) {
+  // CLI11 runs the check first.
+  const auto set = [&time](const std::string& text) { time = ParseDuration(text).value(); };
+  return command.add_option_function<std::string>(name, set, help)
+      ->check([range](const std::string& text) {
+        return std::string(ParseDuration(text, range).status().message());
+      })
       ->type_name("TIME");
+}
+
+void AddLimit(CLI::App& command, Arguments& arguments) {
+  command
+      .add_option("--limit", arguments.limit,
+                  "Stop after so many; 0 means never [0; 100 for text on a terminal]")
+      ->type_name("N");
+}
+
+void AddTtl(CLI::App& command, Arguments& arguments) {
+  AddDuration(command, "--ttl", arguments.ttl,
+              "The raw key expires after this time, such as 30s, 5m, 2h or 7d");
 }
 
 CLI::App* AddCommand(CLI::App& app, const std::string& name, const std::string& description,
@@ -165,9 +175,7 @@ void AddFourCommands(CLI::App& app, Arguments& arguments, Arguments::Access acce
   AddRange(*scan, "START", arguments);
   scan->add_flag("--keys-only", arguments.keys_only, "Leave out the values");
   scan->add_flag("--count", arguments.counts, "Print only the number of all keys in the range");
-  scan->add_option("--limit", arguments.limit, "Stop after so many; 0 means never")
-      ->type_name("N")
-      ->capture_default_str();
+  AddLimit(*scan, arguments);
   add_read_options(*scan);
 }
 

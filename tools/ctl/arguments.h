@@ -2,6 +2,7 @@
 // from a line of an interactive session.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -10,13 +11,15 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "common/config/config.h"
 #include "common/storage/column_family.h"
 #include "tools/ctl/session.h"
 #include "tools/ctl/text_format.h"
 
 namespace CLI {  // NOLINT(readability-identifier-naming): it is CLI11's
 class App;
-}
+class Option;
+}  // namespace CLI
 
 namespace tinykv::ctl {
 
@@ -59,7 +62,7 @@ struct Arguments {
   absl::Status (*publish_dump)(const std::string& written, const std::string& path,
                                uint64_t records,
                                absl::FunctionRef<absl::Status()> rename) = nullptr;
-  absl::Status (*verify_dump)(const std::string& path, std::ostream& notes) = nullptr;
+  absl::StatusOr<bool> (*verify_dump)(const std::string& path, std::ostream& notes) = nullptr;
 
   // These texts are as the user typed them. If form() is kEscaped, `key`, `value`, `start`,
   // `end` and `region_key` may contain escapes. Each command uses some of the texts.
@@ -73,7 +76,7 @@ struct Arguments {
   std::string table;
   std::string index;
   std::optional<std::string> column_family_name;  // only for raw keys
-  uint64_t limit = 100;
+  std::optional<uint64_t> limit;                  // for Session::LimitOf()
   uint64_t region_id = 0;
   std::optional<std::string> region_key;
   uint64_t store_id = 0;
@@ -84,7 +87,7 @@ struct Arguments {
   std::string moment;                         // for ParseMoment(); empty means now
   std::optional<std::string> expected_value;  // a text like `value`
   bool expects_missing = false;
-  int64_t ttl_seconds = 0;
+  std::optional<Duration> ttl;
   bool follows = true;  // whether watch waits for further changes
   bool literal = false;
   bool is_prefix = false;
@@ -96,11 +99,11 @@ struct Arguments {
   std::string directory;
   std::vector<std::string> bases;  // folders of backups
   bool resumes = false;
-  bool is_continuous = false;  // The next four times are for such a backup; 0 means the default.
-  double interval_seconds = 0;
-  double keep_seconds = 0;
-  double full_seconds = 0;
-  double hold_seconds = 0;
+  bool is_continuous = false;  // The next four times are for such a backup.
+  std::optional<Duration> interval;
+  std::optional<Duration> keep;
+  std::optional<Duration> full_interval;
+  std::optional<Duration> hold;
   std::string last_moment;  // of an undo; `moment` is its first one
   bool only_deletions = false;
   bool overwrites = false;
@@ -113,9 +116,13 @@ struct Arguments {
   std::vector<std::string> typed_words;  // for a completion
   const CLI::App* commands = nullptr;    // the same
   Access access = Access::kAny;
-  bool is_serializable = false;
+  std::optional<bool> is_serializable;  // nullopt for the default level
 
   TextForm form() const { return literal ? TextForm::kLiteral : TextForm::kEscaped; }
+  // Returns `ttl` in whole seconds. Rounds up, because 0 means that a key never expires.
+  std::chrono::seconds ttl_seconds() const {
+    return std::chrono::ceil<std::chrono::seconds>(ttl.value_or(Duration::zero()));
+  }
   // Returns the column family that the user has named, or the default one. Errors:
   // kInvalidArgument.
   absl::StatusOr<ColumnFamily> column_family() const;
@@ -167,7 +174,14 @@ CLI::App* AddDataCommand(CLI::App& app, const std::string& name, const std::stri
 // Adds get, put, delete and scan.
 void AddFourCommands(CLI::App& app, Arguments& arguments, Arguments::Access access);
 
-// Add --ttl; --cf; --raw; and --end and --prefix for a range that begins with the argument `first`.
+// Adds an option that is a length of time, such as 1m30s.
+CLI::Option* AddDuration(CLI::App& command, const char* name, std::optional<Duration>& time,
+                         const char* help,
+                         Config::Range<Duration> range = {Duration::zero(), Duration::max()});
+
+// Add --limit; --ttl; --cf; --raw; and --end and --prefix for a range that begins with the argument
+// `first`.
+void AddLimit(CLI::App& command, Arguments& arguments);
 void AddTtl(CLI::App& command, Arguments& arguments);
 void AddColumnFamily(CLI::App& command, Arguments& arguments);
 void AddLiteral(CLI::App& command, Arguments& arguments);

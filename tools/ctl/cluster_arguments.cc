@@ -39,7 +39,7 @@ void AddLoadCommand(CLI::App& app, Arguments& arguments) {
   FileOptions& file = arguments.file_options;
   AddColumnFamily(*load, arguments);
   load->add_option("FILE", arguments.file, "- for standard input")->required()->type_name("");
-  load->add_option("--format", file.format, "By default, the content shows it")
+  load->add_option("--format", file.format, "Needed if the content does not show it")
       ->check(CLI::IsMember({"dump", "tsv", "csv", "json", "scan"}));
   load->add_flag("--raw", file.keeps_backslashes, "Keep backslashes as they are");
   load->add_option("--encoding", file.encoding, "Convert the text from this, such as windows-1252")
@@ -64,7 +64,8 @@ void AddLoadCommand(CLI::App& app, Arguments& arguments) {
       "  tsv, csv  as spreadsheets save them, with quotes and without escapes\n"
       "  json      objects with a key and a value, in lines or a list; or from etcdctl -w json\n"
       "  scan      the output of --json scan\n"
-      "If the file has a mistake, nothing is written. Loading a file again does no harm.");
+      "If the file has a mistake, or can be read in two ways, nothing is written, and the error\n"
+      "names the line and the flag that decides. Loading a file again does no harm.");
 }
 
 }  // namespace
@@ -79,7 +80,7 @@ void AddTxnCommands(CLI::App& app, Arguments& arguments) {
     arguments.is_serializable = level == "serializable";
   };
   txn->add_option_function<std::string>("--isolation", set_level,
-                                        "The level of the transactions; default: snapshot")
+                                        "Default: serializable, or snapshot in a hand-out")
       ->check(CLI::IsMember({"snapshot", "serializable"}))
       ->type_name("LEVEL");
   txn->callback([&arguments] {

@@ -86,8 +86,8 @@ std::string TransferText(std::string_view verb, uint64_t records, uint64_t bytes
 // no more puts, waits for those in flight, and reports how many records were acknowledged.
 ExitCode RunLoad(Session& session, const Arguments& arguments);
 
-// Writes every pair of a range to a file. After an error, the file is as it was before. A dump to
-// standard output cannot use --json.
+// Writes every pair of a range to a file, or to the file behind a link. After an error, the file is
+// as it was before. A dump to standard output cannot use --json.
 ExitCode RunDump(Session& session, const Arguments& arguments);
 
 // Does the same with the pages that `scan` returns for the range. `left_out` says what they lack.

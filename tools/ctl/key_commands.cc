@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <cstdio>
 #include <fstream>
-#include <limits>
 #include <utility>
 
 #include <nlohmann/json.hpp>
@@ -32,7 +32,7 @@ absl::StatusOr<std::string> ReadAll(std::istream& in, std::string_view name) {
           " has more than 16 MiB, the limit of a request; by default, a value may have 8 MiB");
     }
   } while (in.good());
-  if (in.bad()) return ErrnoStatus("read", name, errno);
+  if (in.bad() || std::ferror(stdin) != 0) return ErrnoStatus("read", name, errno);
   return bytes;
 }
 
@@ -125,10 +125,8 @@ void PrintMismatch(Session& session, const Arguments& arguments, Json object,
 absl::StatusOr<ExitCode> WriteKey(Session& session, const Arguments& arguments,
                                   std::optional<std::string> value) {
   TKV_ASSIGN_OR_RETURN(const std::string key, BytesOfText(arguments.key, arguments.form()));
-  if (arguments.ttl_seconds < 0) return InvalidArgument("--ttl: the time must not be negative");
-  KeyWrite write = {
-      .swap = {.next = std::move(value), .ttl = std::chrono::seconds(arguments.ttl_seconds)},
-      .is_conditional = arguments.expected_value || arguments.expects_missing};
+  KeyWrite write = {.swap = {.next = std::move(value), .ttl = arguments.ttl_seconds()},
+                    .is_conditional = arguments.expected_value || arguments.expects_missing};
   if (arguments.expected_value) {
     TKV_ASSIGN_OR_RETURN(write.swap.expected,
                          BytesOfText(*arguments.expected_value, arguments.form()));
@@ -176,12 +174,12 @@ ExitCode CodeOf(Session& session, const absl::StatusOr<ExitCode>& code) {
 }
 
 // Prints one page of a scan. `left` is the number of pairs that the user still wants. Returns false
-// if the page has more, and says so.
+// if the page has more, and says so, or if the output has failed.
 bool PrintPage(Session& session, const Arguments& arguments, const std::vector<KeyValue>& page,
                uint64_t& left) {
   for (const KeyValue& pair : page) {
     if (left-- == 0) {
-      if (!session.json) session.err << "there are more; --limit 0 lists all\n";
+      session.NoteMore();
       return false;
     }
     if (session.json) {
@@ -194,13 +192,13 @@ bool PrintPage(Session& session, const Arguments& arguments, const std::vector<K
     if (!arguments.keys_only) session.out << '\t' << session.Text(pair.value, arguments.form());
     session.out << '\n';
   }
-  return true;
+  return session.out.good();
 }
 
 absl::Status ScanKeys(Session& session, const Arguments& arguments) {
   TKV_ASSIGN_OR_RETURN(const KeySpan range, arguments.RangeFrom(arguments.start));
   TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
-  uint64_t left = arguments.limit == 0 ? std::numeric_limits<uint64_t>::max() : arguments.limit;
+  uint64_t left = session.LimitOf(arguments.limit);
   // Request one more pair than the limit, to find out whether there are more.
   const auto page_pairs = static_cast<uint32_t>(std::min(left, kPagePairsMax - 1) + 1);
   TKV_ASSIGN_OR_RETURN(KeyAccess::PageSource next, keys->Scan(range.start, range.end, page_pairs));

@@ -5,9 +5,9 @@
 
 #include <cerrno>
 #include <chrono>
+#include <cstdio>
 #include <filesystem>
 #include <iostream>
-#include <map>
 #include <optional>
 #include <random>
 #include <string>
@@ -92,7 +92,7 @@ constexpr char kFooter[] =
 
 struct GlobalOptions {
   std::optional<std::string> address;
-  std::optional<double> deadline_seconds;
+  std::optional<Duration> deadline;
   bool json = false;
   bool utf8 = false;
   TlsFiles tls;
@@ -104,16 +104,9 @@ void AddGlobalOptions(CLI::App& app, GlobalOptions& options) {
                  "Addresses of stores, or of schedulers; default: $TINYKV_ADDRESS")
       ->type_name("HOST:PORT,…")
       ->envname("TINYKV_ADDRESS");
-  const std::map<std::string, double> units = {
-      {"ms", 0.001}, {"s", 1}, {"m", 60}, {"h", 3600}, {"d", 86'400}};
-  CLI::AsNumberWithUnit with_unit(
-      units, CLI::AsNumberWithUnit::Options(CLI::AsNumberWithUnit::UNIT_REQUIRED));
-  with_unit.description("");  // The help text below explains the units.
-  app.add_option("--deadline", options.deadline_seconds,
-                 "Time limit for a command, or for each step of a long job such as load; for "
-                 "example 500ms or 1m [5s; 2m for a step]")
-      ->transform(with_unit)
-      ->type_name("TIME");
+  AddDuration(app, "--deadline", options.deadline,
+              "Time limit for a command, or for each step of a long job such as load; for "
+              "example 500ms or 1m [5s; 2m for a step]");
   const auto add_file = [&](const char* flag, const char* variable, std::string& path,
                             const char* help) {
     app.add_option(flag, path, help)->type_name("FILE")->envname(variable);
@@ -193,10 +186,9 @@ absl::StatusOr<ClientOptions> ClientOptionsOf(GlobalOptions options) {
     if (options.address->ends_with('/')) options.address->pop_back();
   }
   TKV_ASSIGN_OR_RETURN(auto credentials, Credentials::Load(options.tls, options.token_file));
-  const std::chrono::duration<double> deadline(options.deadline_seconds.value_or(5));
-  return ClientOptions{.address = options.address.value_or(ClientOptions().address),
+  return ClientOptions{.address = options.address.value_or("127.0.0.1:20160"),
                        .credentials = std::move(credentials),
-                       .deadline = std::chrono::duration_cast<Duration>(deadline),
+                       .deadline = options.deadline.value_or(std::chrono::seconds(5)),
                        .seed = std::random_device()()};
 }
 
@@ -231,10 +223,11 @@ ExitCode RunSession(Session& session) {
 ExitCode Run(const GlobalOptions& options, const Arguments& arguments) {
   auto client_options = ClientOptionsOf(options);
   CommandDeadline deadline(SystemClock(), client_options.value_or(ClientOptions()).deadline,
-                           options.deadline_seconds.has_value(), std::cerr);
+                           options.deadline.has_value(), std::cerr);
   if (client_options.ok()) {
     // A command chooses between raw keys and transactions by what its address answers.
     client_options->accepts_scheduler = false;
+    client_options->cluster = std::make_shared<ClusterBinding>();
     client_options->time_limit = &deadline.limit();
     client_options->on_attempt = [&deadline](const std::string&, const absl::Status& status) {
       deadline.NoteAttempt(status);
@@ -255,15 +248,9 @@ ExitCode Run(const GlobalOptions& options, const Arguments& arguments) {
                   .json = options.json,
                   .in = &std::cin,
                   .show_progress = isatty(STDERR_FILENO) == 1,
-                  .prints_utf8 = options.utf8 || (!options.json && IsUtf8Terminal())};
-  const ExitCode code =
-      arguments.run != nullptr ? RunCommand(session, arguments) : RunSession(session);
-  if (!std::cout.flush()) {
-    std::cerr << "tinykv-ctl: " << MessageOf(ErrnoStatus("write", "standard output", errno))
-              << '\n';
-    return ExitCode::kError;
-  }
-  return code;
+                  .prints_utf8 = options.utf8 || (!options.json && IsUtf8Terminal()),
+                  .shortens_lists = !options.json && isatty(STDOUT_FILENO) == 1};
+  return arguments.run != nullptr ? RunCommand(session, arguments) : RunSession(session);
 }
 
 int Main(int argc, char** argv) {
@@ -310,7 +297,15 @@ int RunProgram(int argc, char** argv) {
   PrepareThreads();
   // Keep gRPC running until the process ends. After a large request, its shutdown can take 10 s.
   grpc_init();
-  return Main(argc, argv);
+  const int code = Main(argc, argv);
+  const bool is_written = std::cout.flush().good();
+  // std::cin takes an error for the end of the input.
+  if (is_written && std::ferror(stdin) == 0) return code;
+  std::cerr << "tinykv-ctl: "
+            << (is_written ? "standard input could not be read to its end"
+                           : MessageOf(ErrnoStatus("write", "standard output", errno)))
+            << '\n';
+  return Exit(ExitCode::kError);
 }
 
 }  // namespace tinykv::ctl

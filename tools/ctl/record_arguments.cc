@@ -4,15 +4,6 @@
 #include "tools/ctl/commands.h"
 
 namespace tinykv::ctl {
-namespace {
-
-void AddLimit(CLI::App& command, Arguments& arguments) {
-  command.add_option("--limit", arguments.limit, "Stop after so many; 0 means never")
-      ->type_name("N")
-      ->capture_default_str();
-}
-
-}  // namespace
 
 void AddRecordCommands(CLI::App& app, Arguments& arguments) {
   CLI::App* mvcc =

@@ -70,7 +70,8 @@ absl::StatusOr<std::optional<LockRecord>> ReadLock(RawClient& client, const std:
   return txn::DecodeLock(*bytes);
 }
 
-// Returns the write records of a key, the newest ones first.
+// Returns the write records of a key, the newest ones first. Stops as soon as it has more than
+// `limit`.
 absl::StatusOr<std::vector<Write>> ReadWrites(RawClient& client, const std::string& key,
                                               uint64_t limit) {
   RawScanner scanner(client, {.start = EncodeBytes(key),
@@ -80,7 +81,7 @@ absl::StatusOr<std::vector<Write>> ReadWrites(RawClient& client, const std::stri
   while (true) {
     TKV_ASSIGN_OR_RETURN(const std::vector<KeyValue> page, scanner.Next());
     for (const KeyValue& pair : page) {
-      if (writes.size() == limit) return writes;
+      if (writes.size() > limit) return writes;
       TKV_ASSIGN_OR_RETURN(const VersionKey version, txn::DecodeVersionKey(pair.key));
       TKV_ASSIGN_OR_RETURN(WriteRecord record, txn::DecodeWrite(pair.value));
       writes.push_back({.timestamp = version.timestamp, .record = std::move(record)});
@@ -151,9 +152,10 @@ absl::Status PrintRecords(Session& session, const std::string& key, uint64_t lim
     object.update(ObjectOf(*lock, value));
     if (session.json) session.PrintJson(object);
   }
-  TKV_ASSIGN_OR_RETURN(const std::vector<Write> writes,
-                       ReadWrites(session.client.Records(), key, limit));
-  session.deadline.ForEachCall();  // Each long value needs another call.
+  session.deadline.ForEachCall();  // Each page and each long value needs another call.
+  TKV_ASSIGN_OR_RETURN(std::vector<Write> writes, ReadWrites(session.client.Records(), key, limit));
+  const bool has_more = writes.size() > limit;
+  if (has_more) writes.pop_back();
   for (const Write& write : writes) {
     TKV_ASSIGN_OR_RETURN(const auto value, ValueOf(session.client.Records(), key, write.record));
     rows.push_back({"write", TimeOfDay(write.timestamp), NameOf(write.record.kind),
@@ -163,6 +165,7 @@ absl::Status PrintRecords(Session& session, const std::string& key, uint64_t lim
     if (session.json) session.PrintJson(object);
   }
   if (!session.json) session.out << (rows.size() > 1 ? TableText(rows) : "no records\n");
+  if (has_more) session.NoteMore();
   return absl::OkStatus();
 }
 
@@ -220,18 +223,20 @@ absl::Status PrintLocks(Session& session, const Arguments& arguments) {
     TKV_ASSIGN_OR_RETURN(newest, ParseMoment(arguments.moment, now));
   }
   RawScanner scanner(session.client.Records(), {.column_family = ColumnFamily::kLock});
-  while (rows.size() <= arguments.limit || arguments.limit == 0) {
+  const uint64_t limit = session.LimitOf(arguments.limit);
+  uint64_t found = 0;
+  while (found <= limit) {
     TKV_ASSIGN_OR_RETURN(const std::vector<KeyValue> page, scanner.Next());
     session.deadline.ForEachCall();  // The waits and each lock need further calls.
     if (!waits) waits = ReadLockWaits(session.options, session.err);
     if (page.empty()) break;
     for (const KeyValue& pair : page) {
-      if (arguments.limit != 0 && rows.size() > arguments.limit) break;
       std::string_view encoded = pair.key;
       std::string key;
       if (!GetEncodedBytes(&encoded, &key)) return DataLoss("a lock has no encoded key");
       TKV_ASSIGN_OR_RETURN(const LockRecord lock, txn::DecodeLock(pair.value));
       if (lock.start > newest) continue;
+      if (++found > limit) break;
       TKV_ASSIGN_OR_RETURN(const std::string state, StateOf(session.client.Records(), lock, now));
       rows.push_back({ShortText(key, kValueColumnsMax), NameOf(lock), TimeOfDay(lock.start),
                       Concat(lock.ttl_ms, " ms"), state});
@@ -251,8 +256,8 @@ absl::Status PrintLocks(Session& session, const Arguments& arguments) {
     }
   }
   for (const kvextpb::ListedReservation& reservation : waits->reservations()) {
-    if (arguments.limit != 0 && rows.size() > arguments.limit) break;
     if (reservation.owner() > newest || reservation.ranges().empty()) continue;
+    if (++found > limit) break;
     const uint64_t ttl_ms = TtlOf(reservation, now);
     rows.push_back({ReservedKeysText(reservation), "reservation", TimeOfDay(reservation.owner()),
                     Concat(ttl_ms, " ms"), "running"});
@@ -261,6 +266,7 @@ absl::Status PrintLocks(Session& session, const Arguments& arguments) {
   }
   if (!session.json) session.out << (rows.size() > 1 ? TableText(rows) : "no locks\n");
   if (!session.json && wait_rows.size() > 1) session.out << '\n' << TableText(wait_rows);
+  if (found > limit) session.NoteMore();
   return absl::OkStatus();
 }
 
@@ -269,9 +275,7 @@ absl::Status PrintLocks(Session& session, const Arguments& arguments) {
 ExitCode RunMvcc(Session& session, const Arguments& arguments) {
   const auto key = BytesOfText(arguments.key, arguments.form());
   if (!key.ok()) return session.Fail(key.status());
-  const uint64_t limit =
-      arguments.limit == 0 ? std::numeric_limits<uint64_t>::max() : arguments.limit;
-  const absl::Status status = PrintRecords(session, *key, limit);
+  const absl::Status status = PrintRecords(session, *key, session.LimitOf(arguments.limit));
   return status.ok() ? ExitCode::kOk : session.Fail(status);
 }
 

@@ -45,6 +45,16 @@ std::string AdviceOnTls(const absl::Status& error) {
   return "";
 }
 
+uint64_t Session::LimitOf(std::optional<uint64_t> limit) const {
+  constexpr uint64_t kTerminalRows = 100;
+  const uint64_t rows = limit.value_or(shortens_lists ? kTerminalRows : 0);
+  return rows == 0 ? UINT64_MAX : rows;
+}
+
+void Session::NoteMore() {
+  if (!json) err << "there are more; --limit 0 lists all\n";
+}
+
 absl::StatusOr<bool> Session::HasTransactions() {
   if (has_transactions) return *has_transactions;
   TKV_ASSIGN_OR_RETURN(const auto connection, Connection::Open(options));

@@ -55,6 +55,9 @@ struct Session {
   // If this is set, results contain printable UTF-8 without escapes.
   bool prints_utf8 = false;
 
+  // If this is set, a person reads the results on a terminal, so lists have a default limit.
+  bool shortens_lists = false;
+
   // Returns why the cluster does not answer, or "". Fail() prints this first. It may be null.
   std::string (*explain)(const Session&) = nullptr;
 
@@ -68,9 +71,14 @@ struct Session {
 
   // Returns the same session with other servers.
   Session With(RawClient& other, const ClientOptions& other_options) const {
-    return {other, other_options, clock, deadline,    out,    err, json,
-            in,    show_progress, {},    prints_utf8, explain};
+    return {other, other_options, clock,          deadline, out, err, json, in, show_progress,
+            {},    prints_utf8,   shortens_lists, explain};
   }
+
+  // Returns how many rows a list may have, given the option --limit.
+  uint64_t LimitOf(std::optional<uint64_t> limit) const;
+  // Tells the user that a list has ended at its limit.
+  void NoteMore();
 
   // Returns a key or a value as a result shows it.
   std::string Text(std::string_view bytes, TextForm form = TextForm::kEscaped) const {

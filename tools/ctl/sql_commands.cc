@@ -123,12 +123,13 @@ absl::Status PrintRowPage(Session& session, const KeySet& set, bool is_index,
 absl::Status PrintRows(Session& session, KeyAccess& keys, const KeySet& set,
                        const Arguments& arguments) {
   TKV_ASSIGN_OR_RETURN(auto next, keys.Scan(set.prefix, PrefixEnd(set.prefix), kRowsPerPage));
+  const uint64_t limit = session.LimitOf(arguments.limit);
   uint64_t count = 0;
   bool has_more = false;
-  while (!has_more) {
+  while (!has_more && session.out) {
     TKV_ASSIGN_OR_RETURN(std::vector<KeyValue> page, next());
-    has_more = arguments.limit != 0 && count + page.size() > arguments.limit;
-    if (has_more) page.resize(arguments.limit - count);
+    has_more = count + page.size() > limit;
+    if (has_more) page.resize(limit - count);
     if (page.empty()) break;
     session.deadline.BeginJob();
     count += page.size();

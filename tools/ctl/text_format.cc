@@ -45,16 +45,6 @@ std::string ReadableText(std::string_view bytes) {
   return text;
 }
 
-bool IsUtf8(std::string_view bytes) {
-  while (!bytes.empty()) {
-    const size_t size =
-        static_cast<unsigned char>(bytes[0]) < 0x80 ? 1 : FirstCharacter(bytes).bytes;
-    if (size == 0) return false;
-    bytes.remove_prefix(size);
-  }
-  return true;
-}
-
 absl::StatusOr<std::string> BytesOfText(std::string_view text, TextForm form) {
   if (form == TextForm::kLiteral) return std::string(text);
   std::string bytes;

@@ -35,8 +35,6 @@ std::string TextOfBytes(std::string_view bytes, TextForm form);
 // Returns escaped text, in which visible characters of UTF-8 stay as they are.
 std::string ReadableText(std::string_view bytes);
 
-bool IsUtf8(std::string_view bytes);
-
 // Returns KEY, tab, VALUE and newline. The literal form is for people, and load may not read it.
 std::string TsvLine(const KeyValue& pair, TextForm form = TextForm::kEscaped);
 

@@ -2,14 +2,15 @@
 
 #include <algorithm>
 #include <charconv>
+#include <chrono>
 #include <ctime>
 #include <iomanip>
 #include <optional>
 #include <sstream>
-#include <utility>
 
 #include "absl/time/time.h"
 #include "common/base/status.h"
+#include "common/config/config.h"
 #include "common/storage/timestamp.h"
 
 namespace tinykv::ctl {
@@ -26,32 +27,6 @@ std::string Format(uint64_t timestamp, const char* format) {
   text << std::put_time(&date, format) << '.' << std::setw(3) << std::setfill('0')
        << unix_ms % 1000;
   return text.str();
-}
-
-// Reads a number from the beginning of `text`, and removes it.
-std::optional<uint64_t> TakeNumber(std::string_view& text) {
-  uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc()) return std::nullopt;
-  text.remove_prefix(end - text.data());
-  return number;
-}
-
-// Returns the milliseconds of a text like 90s or 1h30m.
-std::optional<uint64_t> ParseAge(std::string_view text) {
-  constexpr std::pair<std::string_view, uint64_t> kUnits[] = {
-      {"ms", 1}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}, {"d", kDayMs}};
-  if (text == "now") return 0;
-  uint64_t sum = 0;
-  do {
-    const auto number = TakeNumber(text);
-    const auto* unit =
-        std::ranges::find_if(kUnits, [&](const auto& one) { return text.starts_with(one.first); });
-    if (!number || *number > 1'000'000'000 || unit == std::end(kUnits)) return std::nullopt;
-    text.remove_prefix(unit->first.size());
-    sum += *number * unit->second;
-  } while (!text.empty() && sum < UINT64_MAX / 2);
-  return sum;
 }
 
 // Removes the name of a zone from the end of `text`, such as UTC, local or Europe/Berlin.
@@ -108,8 +83,14 @@ absl::StatusOr<Period> ParsePeriod(std::string_view text, uint64_t now) {
     return Period{std::min(first_ms << kLogicalBits, now),
                   std::min(((first_ms + length_ms) << kLogicalBits) - 1, now), lacks_zone};
   };
-  if (const auto age = ParseAge(text); age && *age <= now_ms) {
-    return period_of(now_ms - *age, 1, false);
+  uint64_t timestamp = 0;
+  const auto [rest, error] = std::from_chars(text.data(), text.data() + text.size(), timestamp);
+  if (error == std::errc() && rest == text.data() + text.size() && timestamp <= now) {
+    return Period{timestamp, timestamp};
+  }
+  if (const auto age = ParseDuration(text == "now" ? "0" : text); age.ok()) {
+    const uint64_t age_ms = *age / std::chrono::milliseconds(1);
+    if (age_ms <= now_ms) return period_of(now_ms - age_ms, 1, false);
   }
   std::string time(text);
   const std::optional<absl::TimeZone> named = TakeZone(time);
@@ -121,9 +102,6 @@ absl::StatusOr<Period> ParsePeriod(std::string_view text, uint64_t now) {
   if (date && *date + length_ms <= now_ms + 1000) {
     return period_of(*date, length_ms, !named && !has_offset);
   }
-  std::string_view rest = text;
-  const auto timestamp = TakeNumber(rest);
-  if (timestamp && rest.empty() && *timestamp <= now) return Period{*timestamp, *timestamp};
   return InvalidArgument(Quote(text),
                          " is no time in the past, or has an unknown format; write 18:03:15 or "
                          "2026-12-27T18:03:15Z, or 5m for five "

@@ -46,6 +46,8 @@ TEST(TimeText, UnderstandsZonesAndShortTimes) {
   EXPECT_EQ(first_of("23:00-11"), "2026-12-23 10:00:00.000 UTC");
   EXPECT_EQ(first_of("2026-12-22 15:25 +01:00"), "2026-12-22 14:25:00.000 UTC");
   EXPECT_EQ(first_of("1h30m"), "2026-12-23 16:33:20.123 UTC");
+  EXPECT_EQ(first_of("1.5h"), "2026-12-23 16:33:20.123 UTC");
+  EXPECT_EQ(ParsePeriod("0", kNow)->last, 0u);  // This is a timestamp, and not an age.
   EXPECT_EQ(ParsePeriod("now", kNow)->last, kNow);
   for (const char* const text : {"14:03", "2026-12-22", "2026-12-22 15:25"}) {
     EXPECT_TRUE(ParsePeriod(text, kNow)->lacks_zone) << text;

@@ -210,6 +210,37 @@ TEST_F(TinyKvCtl, PrintsValidJsonWhateverTheBytes) {
   EXPECT_EQ(errors[0]["code"], "NOT_FOUND");
 }
 
+TEST_F(TinyKvCtl, ListsAllKeysForAProgram) {
+  std::string lines;
+  for (int i = 100; i < 400; ++i) lines += Concat(i, "\tv\n");
+  ASSERT_EQ(Run({"load", "-"}, lines).exit, 0);
+  EXPECT_EQ(Run({"scan"}).out, lines);
+  EXPECT_EQ(Run({}, "raw scan\n").out, lines);
+  EXPECT_EQ(ParseJsonLines(Run({"--json", "scan"}).out).size(), 300u);
+}
+
+TEST_F(TinyKvCtl, ReadsTimesAsTheSettingsDo) {
+  for (const char* time : {"1m30s", "1.5h", "1d", "9500ms"})
+    EXPECT_EQ(Run({"--deadline", time, "scan"}).exit, 0) << time;
+  EXPECT_TRUE(Contains(Run({"put", "k", "v", "--ttl", "5"}).err, "\"5\" is not a time"));
+}
+
+TEST_F(TinyKvCtl, FailsIfAStandardStreamFails) {
+  const auto run = [&](const ChildProcess::Options& streams, std::vector<std::string> words) {
+    words.insert(words.begin(), {ProgramPath("tinykv-ctl"), "--address", store_.address()});
+    return ChildProcess::StartWith(streams, words).value()->Wait();
+  };
+  const ChildProcess::Options unreadable = {.input_file = directory_.path(),
+                                            .error_file = Path("err")};
+  EXPECT_EQ(run(unreadable, {"load", "-"}), 2);
+  EXPECT_EQ(run(unreadable, {"put", "k", "-"}), 2);
+  EXPECT_EQ(run(unreadable, {}), 2);
+  EXPECT_TRUE(store_.contents(ColumnFamily::kDefault).empty());
+  Run({"put", "k", "v"});
+  for (const char* command : {"scan", "--help"})
+    EXPECT_EQ(run({.output_file = "/dev/full", .error_file = Path("err")}, {command}), 2);
+}
+
 TEST_F(TinyKvCtl, LoadsWhatItDumped) {
   std::string lines;
   for (int i = 0; i < 256; ++i) {
@@ -248,7 +279,34 @@ TEST_F(TinyKvCtl, KeepsTheOldFileIfADumpFails) {
   EXPECT_EQ(r.exit, 2);
   EXPECT_TRUE(Contains(r.err, "failed after 1 records"));
   EXPECT_EQ(ReadFile(Path("dump.tsv")), "a\tv\nb\tv\n");
-  EXPECT_FALSE(std::filesystem::exists(Path("dump.tsv.tmp")));
+  for (const auto& file : std::filesystem::directory_iterator(directory_.path()))
+    EXPECT_NE(file.path().extension(), ".tmp");
+}
+
+TEST_F(TinyKvCtl, DoesNotLoadTheOutputOfAFailedDump) {
+  for (const char* key : {"a", "b"}) Run({"raw", "put", key, "v"});
+  store_.LimitPages(1);
+  store_.Follow({.healthy = 1, .failing = 1, .failure = ToyStore::Failure::kRefusal});
+  const Result dumped = Run({"dump"});
+  EXPECT_EQ(dumped.exit, 2);
+  EXPECT_TRUE(Contains(Run({"load", "-", "--cf", "lock"}, dumped.out).err, "cut off"));
+  EXPECT_TRUE(store_.contents(ColumnFamily::kLock).empty());
+}
+
+TEST_F(TinyKvCtl, DumpsThroughLinksAndTouchesNoOtherFile) {
+  Run({"raw", "put", "a", "new"});
+  WriteFile(Path("old"), "a\told\n");
+  WriteFile(Path("old.tmp"), "mine");
+  for (const std::string target : {"old", "missing"}) {
+    const std::string link = Path(target + "-link");
+    std::filesystem::create_symlink(target, link);
+    EXPECT_EQ(Run({"dump", link}).exit, 0);
+    EXPECT_TRUE(std::filesystem::is_symlink(link));
+    EXPECT_EQ(ReadFile(Path(target)), "a\tnew\n");
+  }
+  EXPECT_EQ(ReadFile(Path("old.tmp")), "mine");
+  std::filesystem::create_symlink("/proc/self/fd/1", Path("stdout"));
+  EXPECT_EQ(Run({"dump", Path("stdout")}).out, "a\tnew\n");
 }
 
 TEST_F(TinyKvCtl, NamesTheLineThatCannotBeLoaded) {
@@ -262,7 +320,7 @@ TEST_F(TinyKvCtl, NamesTheLineThatCannotBeLoaded) {
   EXPECT_NE(r.err.find("2 records were acknowledged"), std::string::npos) << r.err;
   EXPECT_EQ(store_.contents(ColumnFamily::kDefault).size(), 2u);
 
-  r = Run({"--json", "load", "-"}, "x\t1\n\\q\t2\n");
+  r = Run({"--json", "load", "-"}, "x\t1\n\\n\t2\n");
   EXPECT_EQ(r.exit, 2);
   const Json object = ParseJsonLines(r.out).at(0);
   EXPECT_EQ(object["records"], 0);

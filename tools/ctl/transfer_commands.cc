@@ -4,6 +4,8 @@
 
 #include <cerrno>
 #include <cstdio>
+#include <cstdlib>
+#include <filesystem>
 #include <fstream>
 #include <optional>
 #include <string>
@@ -13,6 +15,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "absl/cleanup/cleanup.h"
 #include "common/base/status.h"
 #include "common/env/file_system.h"
 #include "tools/ctl/commands.h"
@@ -78,10 +81,14 @@ absl::Status Load(Session& session, const Arguments& arguments, std::istream& in
   const std::string name = arguments.file == "-" ? "standard input" : arguments.file;
   TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
   session.deadline.BeginJob();
-  PairFile file(in, name, arguments.file_options, session.err);
+  FileOptions options = arguments.file_options;
   absl::Status status;
-  if (arguments.verify_dump != nullptr && arguments.checks_first && arguments.file != "-")
-    status = arguments.verify_dump(arguments.file, session.err);
+  if (arguments.verify_dump != nullptr && arguments.checks_first && arguments.file != "-") {
+    const absl::StatusOr<bool> is_dump = arguments.verify_dump(arguments.file, session.err);
+    status = is_dump.status();
+    if (is_dump.value_or(false) && options.format.empty()) options.format = "dump";
+  }
+  PairFile file(in, name, std::move(options), session.err);
   if (status.ok()) status = file.Open();
   if (status.ok() && arguments.checks_first) {
     const auto largest = CheckFile(file);
@@ -118,57 +125,81 @@ absl::Status Dump(Session& session, const Arguments& arguments, Scanner scan, st
     if (page.empty()) break;
     std::string lines;
     for (const KeyValue& pair : page) lines += TsvLine(pair);
-    if (!(out << lines)) return ErrnoStatus("write", name, errno);
+    // The last line gets its end only when the next page has arrived. So if the dump fails or is
+    // killed, load refuses what it has written to a pipe.
+    if (sums->records > 0) out << '\n';
+    if (!out.write(lines.data(), std::ssize(lines) - 1).flush())
+      return ErrnoStatus("write", name, errno);
     sums->records += page.size();
     sums->bytes += lines.size();
     bar.Update(sums->records, sums->bytes);
   }
+  if (sums->records > 0) out << '\n';
   if (!out.flush()) return ErrnoStatus("write", name, errno);
   return absl::OkStatus();
 }
 
-// Renames a file. After a power loss, `to` has either its old content or the whole new one.
-absl::Status RenameDurably(const std::string& from, const std::string& to) {
-  const int file = open(from.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) return ErrnoStatus("open", from, errno);
-  const int error = fsync(file) == 0 ? 0 : errno;
-  close(file);
-  if (error != 0) return ErrnoStatus("sync", from, error);
-  TKV_RETURN_IF_ERROR(PosixFileSystem().Rename(from, to));
-  return PosixFileSystem().SyncDirectory(DirectoryOf(to));
+// Returns whether `path` names an open file of a process, as /proc/self/fd/1 does.
+bool IsDescriptor(const std::filesystem::path& path) {
+  return path.native().starts_with("/proc/") && path.parent_path().filename() == "fd";
 }
 
-// Creates an empty file that its owner may write, and that never had other rights than `mode`.
-absl::Status CreateWithMode(const std::string& path, mode_t mode) {
-  unlink(path.c_str());
-  const int file = open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode | 0600);
-  if (file < 0) return ErrnoStatus("open", path, errno);
-  close(file);
-  return absl::OkStatus();
-}
-
-// Dumps to a temporary file, and renames it at the end. So a failed dump does not destroy an
-// earlier one.
-absl::Status DumpToFile(Session& session, const Arguments& arguments, Scanner scan, Sums* sums) {
-  const std::string& path = arguments.file;
-  struct stat old = {};
-  // Write directly to a device or a pipe, because a rename would replace it.
-  const bool is_special = stat(path.c_str(), &old) == 0 && !S_ISREG(old.st_mode);
-  const std::string written = is_special ? path : Concat(path, ".tmp");
-  if (!is_special)
-    TKV_RETURN_IF_ERROR(CreateWithMode(written, S_ISREG(old.st_mode) ? old.st_mode & 0666 : 0600));
-  std::ofstream file(written, std::ios::binary);
-  if (!file) return ErrnoStatus("open", written, errno);
-  absl::Status status = Dump(session, arguments, scan, file, sums);
-  if (is_special) return status;
-  const auto rename = [&] { return RenameDurably(written, path); };
-  if (status.ok()) {
-    status = arguments.publish_dump != nullptr
-                 ? arguments.publish_dump(written, path, sums->records, rename)
-                 : rename();
+// Returns the file to which `name` leads, which need not exist. Stops at an open file of a process,
+// because that process would not see a new file of the same name.
+absl::StatusOr<std::filesystem::path> FollowLinks(const std::string& name) {
+  constexpr int kLinksMax = 40;  // as in Linux
+  struct stat file = {};
+  // Linux refuses to follow some links of other users, for example in /tmp.
+  if (stat(name.c_str(), &file) != 0 && errno != ENOENT) return ErrnoStatus("open", name, errno);
+  std::error_code error;
+  std::filesystem::path path = std::filesystem::absolute(name, error);
+  for (int links = 0; !error && links <= kLinksMax; ++links) {
+    path = std::filesystem::canonical(path.parent_path(), error) / path.filename();
+    if (error) break;
+    if (IsDescriptor(path) || lstat(path.c_str(), &file) != 0 || !S_ISLNK(file.st_mode))
+      return path;
+    path = path.parent_path() / std::filesystem::read_symlink(path, error);
   }
-  if (!status.ok()) std::remove(written.c_str());
-  return status;
+  return ErrnoStatus("open", name, error ? error.value() : ELOOP);
+}
+
+using DumpWriter = absl::FunctionRef<absl::Status(std::ostream&)>;
+
+absl::Status AppendDump(const std::string& path, DumpWriter write) {
+  std::ofstream file(path, std::ios::binary | std::ios::app);
+  return file ? write(file) : ErrnoStatus("open", path, errno);
+}
+
+// Dumps to a draft, and renames it at the end. So after a failure or a power loss, `path` has
+// either its old content or the whole new one.
+absl::Status DumpToFile(const std::string& path, const Arguments& arguments, DumpWriter write,
+                        const Sums& sums) {
+  struct stat old = {};
+  const bool exists = stat(path.c_str(), &old) == 0;
+  // Write directly to a device or a pipe, because a rename would replace it.
+  if (IsDescriptor(path) || (exists && !S_ISREG(old.st_mode))) return AppendDump(path, write);
+  std::string draft = Concat(path, ".XXXXXX.tmp");
+  const int file = mkostemps(draft.data(), sizeof(".tmp") - 1, O_CLOEXEC);  // has the mode 0600
+  if (file < 0) return ErrnoStatus("create a file beside", path, errno);
+  const absl::Cleanup tidy = [&] {
+    close(file);
+    unlink(draft.c_str());  // It no longer exists after a success.
+  };
+  TKV_RETURN_IF_ERROR(AppendDump(draft, write));
+  // A file system without modes shows the same one for all files, and may refuse to change it.
+  const mode_t mode = (old.st_mode & 0666) | 0600;
+  struct stat written = {};
+  if (fstat(file, &written) != 0 ||
+      (exists && (written.st_mode & 0666) != mode && fchmod(file, mode) != 0))
+    return ErrnoStatus("chmod", draft, errno);
+  if (fsync(file) != 0) return ErrnoStatus("sync", draft, errno);
+  const auto rename = [&]() -> absl::Status {
+    TKV_RETURN_IF_ERROR(PosixFileSystem().Rename(draft, path));
+    return PosixFileSystem().SyncDirectory(DirectoryOf(path));
+  };
+  return arguments.publish_dump != nullptr
+             ? arguments.publish_dump(draft, path, sums.records, rename)
+             : rename();
 }
 
 }  // namespace
@@ -237,14 +268,18 @@ ExitCode RunDump(Session& session, const Arguments& arguments) {
 ExitCode DumpPages(Session& session, const Arguments& arguments, Scanner scan,
                    const std::string& left_out) {
   const Duration start = session.clock.Now();
-  const bool to_out = arguments.file == "-";
+  absl::StatusOr<std::filesystem::path> path = std::filesystem::path("/proc/self/fd/1");
+  if (arguments.file != "-") path = FollowLinks(arguments.file);
+  if (!path.ok()) return session.Fail(path.status());
+  const bool to_out = IsDescriptor(*path) && path->filename() == "1";
   if (to_out && session.json) {
-    return session.Fail(InvalidArgument(
-        "a dump to standard output is not JSON; name a FILE, or use scan --limit 0"));
+    return session.Fail(
+        InvalidArgument("a dump to standard output is not JSON; name a FILE, or use scan"));
   }
   Sums sums;
-  const absl::Status status = to_out ? Dump(session, arguments, scan, session.out, &sums)
-                                     : DumpToFile(session, arguments, scan, &sums);
+  const auto write = [&](std::ostream& out) { return Dump(session, arguments, scan, out, &sums); };
+  const absl::Status status =
+      to_out ? write(session.out) : DumpToFile(*path, arguments, write, sums);
   sums.seconds = SecondsSince(start, session.clock);
   if (!status.ok()) {
     const std::string rest = Concat("; the dump has failed after ", sums.records, " records");

@@ -2,6 +2,8 @@
 
 #include <unistd.h>
 
+#include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <iomanip>
 #include <iostream>
@@ -21,7 +23,7 @@
 namespace tinykv::ctl {
 namespace {
 
-constexpr size_t kScanLimit = 100;
+constexpr size_t kTxnPagePairs = 1000;
 
 absl::StatusOr<std::string> Bytes(const std::string& text) {
   return BytesOfText(text, TextForm::kEscaped);
@@ -59,7 +61,7 @@ struct TxnSession::Command {
 
 const std::vector<TxnSession::Command>& TxnSession::Commands() {
   static const std::vector<Command> kCommands = {
-      {"begin", "begin [LEVEL]", "Begin a transaction: snapshot or serializable", 0, 1,
+      {"begin", "begin [LEVEL]", "Begin a transaction: serializable or snapshot", 0, 1,
        &TxnSession::Begin},
       {"get", "get KEY", "Print the value of a key", 1, 1, &TxnSession::Get},
 #ifdef TINYKV_PRODUCT
@@ -116,7 +118,10 @@ ExitCode RunTxnSession(Session& session, const Arguments& arguments) {
   }
   session.deadline.ForEachCall();
   TransactionOptions options;
-  if (arguments.is_serializable) options.isolation = IsolationLevel::kSerializable;
+  if (arguments.is_serializable.has_value()) {
+    options.isolation =
+        *arguments.is_serializable ? IsolationLevel::kSerializable : IsolationLevel::kSnapshot;
+  }
   if (session.deadline.is_chosen()) options.deadline = session.options.deadline;
   const auto database = Database::Open(session.options, options);
   if (!database.ok()) return session.Fail(database.status());
@@ -192,13 +197,24 @@ absl::Status TxnSession::Scan(const Args& args) {
   TKV_RETURN_IF_ERROR(CheckBegun());
   TKV_ASSIGN_OR_RETURN(std::string start, Bytes(args.empty() ? "" : args[0]));
   TKV_ASSIGN_OR_RETURN(std::string end, Bytes(args.size() < 2 ? "" : args[1]));
-  TKV_ASSIGN_OR_RETURN(
-      const auto pairs,
-      WaitFor(InlineExecutor(), txn_->Scan(std::move(start), std::move(end), kScanLimit)));
-  for (const KeyValue& pair : pairs)
-    session_.out << session_.Text(pair.key) << '\t' << session_.Text(pair.value) << '\n';
-  if (pairs.size() == kScanLimit) session_.out << "(the first " << kScanLimit << " pairs)\n";
-  return absl::OkStatus();
+  const uint64_t limit = is_script_ ? UINT64_MAX : session_.LimitOf(std::nullopt);
+  // Read one more pair than the limit, to find out whether there are more.
+  const size_t page_pairs = std::min<uint64_t>(limit, kTxnPagePairs - 1) + 1;
+  for (uint64_t count = 0; session_.out;) {
+    TKV_ASSIGN_OR_RETURN(const auto page,
+                         WaitFor(InlineExecutor(), txn_->Scan(start, end, page_pairs)));
+    for (const KeyValue& pair : page) {
+      if (count++ == limit) {
+        session_.out << "(the first " << limit << " pairs; the next key is " << Quote(pair.key)
+                     << ")\n";
+        return absl::OkStatus();
+      }
+      session_.out << session_.Text(pair.key) << '\t' << session_.Text(pair.value) << '\n';
+    }
+    if (page.size() < page_pairs) return absl::OkStatus();
+    start = page.back().key + '\0';
+  }
+  return ErrnoStatus("write", "standard output", errno);
 }
 
 absl::Status TxnSession::Put(const Args& args) {

@@ -30,7 +30,9 @@ struct ByteIterator : std::iterator_traits<std::istreambuf_iterator<char>> {
 // string becomes JSON without blanks, whose numbers keep their digits.
 class RecordFinder final : public nlohmann::json::json_sax_t {
  public:
-  using Sink = absl::FunctionRef<absl::Status(KeyValue& pair, bool is_plain)>;
+  // Source says what has become the pair. kStrings also stands for numbers.
+  enum class Source { kStrings, kNested, kEtcd };
+  using Sink = absl::FunctionRef<absl::Status(KeyValue& pair, Source source)>;
 
   RecordFinder(TextFile& text, const FileOptions& options, Sink sink)
       : text_(text), options_(options), sink_(sink) {}
@@ -58,8 +60,8 @@ class RecordFinder final : public nlohmann::json::json_sax_t {
     target_ = IsSameTitle(name, options_.key_column)     ? &key_
               : IsSameTitle(name, options_.value_column) ? &value_
                                                          : nullptr;
-    if (is_etcd_ && name == "lease")
-      text_.Note("leases are left out, so these keys will not expire");
+    if (is_etcd_ && name == "lease" && options_.format.empty())
+      return Fail("a key has a lease; --format json loads such keys, which then never expire");
     return target_ == nullptr || !target_->has_value() ||
            Fail("the object has ", Quote(name), " twice");
   }
@@ -136,7 +138,9 @@ class RecordFinder final : public nlohmann::json::json_sax_t {
       if (is_etcd_ && !absl::Base64Unescape(std::string(*bytes), bytes))
         return Fail("a key or value of etcd's export is not Base64");
     }
-    status_ = sink_(pair, is_plain_ && !is_etcd_);
+    status_ = sink_(pair, is_etcd_    ? Source::kEtcd
+                          : is_plain_ ? Source::kStrings
+                                      : Source::kNested);
     return status_.ok();
   }
 
@@ -168,15 +172,21 @@ absl::Status ReadDocuments(TextFile& text, const FileOptions& options, RecordFin
   }
 }
 
-// Returns OK unless the strings have backslashes, and all of them could come from `--json scan`.
-absl::Status CheckBackslashes(TextFile& text, const FileOptions& options) {
+// Returns an error if the file has a second reading: if its strings have backslashes, and all of
+// them could come from `--json scan`, or if etcd may have left out the values.
+absl::Status CheckReadings(TextFile& text, const FileOptions& options) {
+  using Source = RecordFinder::Source;
   absl::Status doubt;
-  bool may_be_scan = true;
-  TKV_RETURN_IF_ERROR(ReadDocuments(text, options, [&](KeyValue& pair, bool is_plain) {
+  bool may_be_scan = !options.keeps_backslashes;
+  bool is_etcd = false;
+  bool has_values = false;
+  TKV_RETURN_IF_ERROR(ReadDocuments(text, options, [&](KeyValue& pair, Source source) {
+    is_etcd = source == Source::kEtcd;
+    has_values = has_values || !pair.value.empty();
     for (const std::string* string : {&pair.key, &pair.value}) {
       if (!may_be_scan || !absl::StrContains(*string, '\\')) continue;
       std::string bytes;
-      may_be_scan = is_plain && Unescape(*string, &bytes) &&
+      may_be_scan = source == Source::kStrings && Unescape(*string, &bytes) &&
                     (Escape(bytes) == *string || ReadableText(bytes) == *string);
       if (doubt.ok())
         doubt = text.Error(
@@ -185,16 +195,19 @@ absl::Status CheckBackslashes(TextFile& text, const FileOptions& options) {
     }
     return absl::OkStatus();
   }));
+  if (is_etcd && !has_values) {
+    return text.Error(
+        "no key has a value, as after --keys-only; --format json stores empty values");
+  }
   return may_be_scan ? doubt : absl::OkStatus();
 }
 
 }  // namespace
 
 absl::StatusOr<PairReader> OpenJson(TextFile& text, const FileOptions& options) {
-  if (options.format.empty() && !options.keeps_backslashes)
-    TKV_RETURN_IF_ERROR(CheckBackslashes(text, options));
+  if (options.format.empty()) TKV_RETURN_IF_ERROR(CheckReadings(text, options));
   return PairReader([&](KeyAccess::PairSink sink) {
-    return ReadDocuments(text, options, [&](KeyValue& pair, bool) {
+    return ReadDocuments(text, options, [&](KeyValue& pair, RecordFinder::Source) {
       for (std::string* bytes : {&pair.key, &pair.value}) {
         if (options.format == "scan" && !Unescape(std::string(*bytes), bytes))
           return text.Error("a string has a bad escape; --format json keeps backslashes");

@@ -28,32 +28,23 @@ bool IsSameTitle(const std::string& a, const std::string& b) {
 }
 
 absl::Status PairFile::Open() {
-  TKV_RETURN_IF_ERROR(text_.Open(options_.encoding));
   const std::string& format = options_.format;
+  TKV_RETURN_IF_ERROR(text_.Open(options_.encoding, /*may_be_binary=*/format == "dump"));
   const bool is_json =
       format.empty() ? LooksLikeJson(text_.head()) : format == "json" || format == "scan";
-  TKV_ASSIGN_OR_RETURN(read_, is_json ? OpenJson(text_, options_) : OpenTable(text_, options_));
+  TKV_ASSIGN_OR_RETURN(read_,
+                       is_json ? OpenJson(text_, options_) : OpenTable(text_, options_, notes_));
   return text_.status();
 }
 
 absl::Status PairFile::Read(KeyAccess::PairSink sink, bool is_last) {
   text_.Rewind(is_last);
-  bool has_records = false;
-  bool has_values = false;
   TKV_RETURN_IF_ERROR(read_([&](const KeyValue& pair) {
-    has_records = true;
-    has_values = has_values || !pair.value.empty();
     if (pair.key.empty()) return text_.Error("the key is empty");
     if (pair.key.size() + pair.value.size() <= kValueBytesMax) return sink(pair);
     return text_.Error("the record is larger than the limit of a request, 16 MiB");
   }));
-  TKV_RETURN_IF_ERROR(text_.status());
-  // The exports of etcd leave out empty fields, so an export without values looks like this, too.
-  if (has_records && !has_values && options_.format != "dump") {
-    text_.NoteAboutFile(
-        "no record has a value, so all keys get an empty one; was the file made with --keys-only?");
-  }
-  return absl::OkStatus();
+  return text_.status();
 }
 
 }  // namespace tinykv::ctl

@@ -1,7 +1,7 @@
 // PairFile reads the keys and values in a file for `load`. docs/use/ctl.md describes the formats.
 //
-// What `dump` can have written is always read as a dump. If a file may mean something else, a note
-// names the line, and the option that decides.
+// If a file has two readings that give different data, the error names the line, and the option
+// that decides.
 //
 // Thread-safety: none.
 #pragma once
@@ -17,8 +17,10 @@ namespace tinykv::ctl {
 // A PairReader reads all pairs of a file that was just rewound.
 using PairReader = std::function<absl::Status(KeyAccess::PairSink)>;
 
-// Find out how to read `text`. Both arguments must outlive the result. Errors: kInvalidArgument.
-absl::StatusOr<PairReader> OpenTable(TextFile& text, const FileOptions& options);
+// Find out how to read `text`. The first two arguments must outlive the result. `notes` learns
+// which rows and columns are left out. Errors: kInvalidArgument.
+absl::StatusOr<PairReader> OpenTable(TextFile& text, const FileOptions& options,
+                                     std::ostream& notes);
 absl::StatusOr<PairReader> OpenJson(TextFile& text, const FileOptions& options);
 
 // Returns whether two titles of columns are equal, apart from case and surrounding blanks.
@@ -28,7 +30,7 @@ class PairFile {
  public:
   // Both streams must outlive this object. `name` is for messages.
   PairFile(std::istream& in, std::string name, FileOptions options, std::ostream& notes)
-      : text_(in, std::move(name), notes), options_(std::move(options)) {}
+      : text_(in, std::move(name)), options_(std::move(options)), notes_(notes) {}
 
   // Finds the format. Errors: kInvalidArgument, with the line and the cause.
   absl::Status Open();
@@ -42,6 +44,7 @@ class PairFile {
  private:
   TextFile text_;
   const FileOptions options_;
+  std::ostream& notes_;
   PairReader read_;
 };
 

@@ -69,7 +69,7 @@ TEST(PairFile, GivesTheSamePairsHoweverTheyWereSaved) {
         "[\n\t{\"key\": \"a\", \"value\": \"1\"},\n\t{\"key\": \"b\", \"value\": \"x, y\"}\n]",
         (R"({"header":{"revision":3},"kvs":[{"key":"YQ==","value":"MQ=="},)"
          R"({"key":"Yg==","version":1,"value":"eCwgeQ=="}],"count":2})")}) {
-    for (const char* end : {"\n", "\r\n", "\r"}) {
+    for (const char* end : {"\n", "\r\n"}) {
       const std::string saved = absl::StrReplaceAll(text, {{"\n", end}});
       for (const std::string& bytes : {saved, "\xef\xbb\xbf" + saved, InUtf16(saved)}) {
         EXPECT_EQ(LoadText(bytes).result, "a\t1\nb\tx, y\n") << Escape(bytes);
@@ -104,28 +104,83 @@ TEST(PairFile, ReadsEveryDumpAndEveryCsvFileUnchanged) {
     if (random.OneIn(2)) stored["key"] = "value";
     std::string dump;
     for (const auto& [key, value] : stored) dump += TsvLine({key, value});
-    ASSERT_EQ(LoadText(dump).result, dump) << "seed " << seed;
+    ASSERT_EQ(LoadText(dump, {.format = "dump"}).result, dump) << "seed " << seed;
+    const std::string result = LoadText(dump).result;
+    const bool is_refused = result.starts_with("f:") && result.contains(" --");
+    ASSERT_TRUE(result == dump || is_refused) << "seed " << seed << ": " << result;
+    ASSERT_EQ(LoadText(dump + "\\xff\t\n").result, dump + "\\xff\t\n") << "seed " << seed;
     ASSERT_EQ(LoadText(csv).result, dump_of_csv) << "seed " << seed;
   }
 }
 
-TEST(PairFile, LeavesOutTitlesUnlessDumpCanHaveWrittenTheFile) {
-  const std::string titles = "key\tvalue\n";
-  const std::string sorted = Concat("user:1\t", std::string(200'000, 'x'), "\nuser:2\t\\xff\n");
-  const Loaded dump = LoadText(titles + sorted);
-  EXPECT_EQ(dump.result, titles + sorted);
-  EXPECT_TRUE(Contains(dump.notes, "f:1: note: this row looks like titles, but is loaded"));
-  EXPECT_EQ(LoadText(titles + sorted, {.has_header = true}).result, sorted);
-  for (const std::string rest : {"user:10\tAnn\n", "user:2\tAnn\n", "user:3\tZoë\n", "\n",
-                                 "user:3\tAnn", "user:3\ta\\tb\n", "user:3\tAnn\r\n"}) {
-    const std::string rows = sorted + rest;
-    const Loaded table = LoadText(titles + rows);
-    EXPECT_EQ(table.result, LoadText(rows).result) << rest;
-    EXPECT_TRUE(Contains(table.notes, "f:1: note: this row is left out as titles"));
-    EXPECT_EQ(LoadText(titles + rows, {.has_header = false}).result, titles + table.result);
+TEST(PairFile, RefusesEveryDumpThatIsCutWithinALine) {
+  for (const std::string dump : {"ann\t1000\nbob\t1200\n", "a\t\\x00\\\\\nb\\xff\t\\xfe\n"}) {
+    for (size_t size = 1; size < dump.size(); ++size) {
+      if (dump[size - 1] == '\n') continue;
+      for (const char* format : {"", "dump"}) {
+        const std::string result = LoadText(dump.substr(0, size), {.format = format}).result;
+        EXPECT_TRUE(result.starts_with("f:")) << size << ": " << result;
+      }
+    }
   }
-  EXPECT_EQ(LoadText(titles + "a\t1\n", {.format = "dump"}).result, titles + "a\t1\n");
-  EXPECT_EQ(LoadText("z\t1\n" + titles).result, "z\t1\n" + titles);
+}
+
+TEST(PairFile, NamesTheFlagsThatDecideBetweenTwoReadings) {
+  struct Case {
+    std::string text;
+    std::string error;
+    FileOptions options;
+    std::string result;  // with these options
+  };
+  const FileOptions tsv = {.format = "tsv"};
+  const FileOptions dump = {.format = "dump"};
+  const FileOptions json = {.format = "json"};
+  const FileOptions header = {.has_header = true};
+  const FileOptions no_header = {.has_header = false};
+  const std::string etcd = R"({"header":{"revision":3},"kvs":[{"key":"YQ==")";
+  for (const Case& one : std::vector<Case>{
+           {"key\tvalue\r\na\tD:\\temp\r\n", "--format tsv keeps", tsv, "a\tD:\\\\temp\n"},
+           {"key\tvalue\r\na\t1\\n\r\n",
+            "--format dump --header",
+            {.format = "dump", .has_header = true},
+            "a\t1\\x0a\n"},
+           {"a\t\\\\host\n", "f:1: the backslashes", dump, "a\t\\\\host\n"},
+           {"b\t1\na\t\\x00\n", "f:2: the backslashes", dump, "b\t1\na\t\\x00\n"},
+           {"a\t\"{\"\"n\"\": 1}\"\n", "--format tsv reads", tsv, "a\t{\"n\": 1}\n"},
+           {"a\t1\r\nb\t\"x\"\r\n", "f:2: the quotes", dump, "a\t1\nb\t\"x\"\n"},
+           {"key\tvalue\na\t\"x\"\n", "f:2: the quotes", tsv, "a\tx\n"},
+           {"key\tvalue\na\t\"1\nb\t2\"\n", "f:2: the quotes", tsv, "a\t1\\x0ab\\x092\n"},
+           {"a,1\nkey,value\nz,3\n", "f:2: this row may", no_header, "a\t1\nkey\tvalue\nz\t3\n"},
+           {"Year,2026\nkey,value\nz,3\n", "--header", header, "z\t3\n"},
+           {"key\tvalue\nuser\t1\n", "f:1: this row may", header, "user\t1\n"},
+           {"name,age\nann,31\n", "f:1: this row may", header, "ann\t31\n"},
+           {"name\tcity\nann\tRome\n", "--no-header", no_header, "name\tcity\nann\tRome\n"},
+           {"key,value\na,1\nkey,value\n", "f:3: this row looks", header, "a\t1\nkey\tvalue\n"},
+           {"a\t1\nb\t10", "f:2: the last line has no end", tsv, "a\t1\nb\t10\n"},
+           {"sep=\t\nz\t1\n", "--format tsv", tsv, "z\t1\n"},
+           {InUtf16("a\t1\n").substr(2), "--encoding UTF-16LE", {.encoding = "UTF-16LE"}, "a\t1\n"},
+           {"a\t\xeb\n", "f:1: the text is not UTF-8", dump, "a\t\\xeb\n"},
+           {etcd + "}]}", "--keys-only", json, "a\t\n"},
+           {etcd + R"(,"value":"MQ==","lease":7}]})", "a key has a lease", json, "a\t1\n"}}) {
+    EXPECT_TRUE(Contains(LoadText(one.text).result, one.error));
+    EXPECT_EQ(LoadText(one.text, one.options).result, one.result) << Escape(one.text);
+  }
+}
+
+TEST(PairFile, NeedsNoFlagForAFileWithOneReading) {
+  for (const auto& [text, result] : std::vector<std::pair<std::string, std::string>>{
+           {"key\tvalue\r\nuser\tC:\\Users\r\n", "user\tC:\\\\Users\n"},
+           {"key\tvalue\na\t\"say \"\"hi\"\"\"", "a\tsay \"hi\"\n"},
+           {"\"key\"\t\"value\"\r\n\"a\"\t\"x\"\r\n", "a\tx\n"},
+           {"a\t\"Hi\", she said\n", "a\t\"Hi\", she said\n"},
+           {"key\tvalue\nz\t\\x00\n", "key\tvalue\nz\t\\x00\n"},
+           {"ann\tRome\nbob\tOslo\n", "ann\tRome\nbob\tOslo\n"},
+           {"key,value\na,", "a\t\n"},
+           {R"({"header":{"revision":3}})", ""}}) {
+    const Loaded loaded = LoadText(text);
+    EXPECT_EQ(loaded.result, result);
+    EXPECT_EQ(loaded.notes, "");
+  }
 }
 
 TEST(PairFile, ReadsTabsAndLineBreaksInQuotesWithEverySeparator) {
@@ -138,30 +193,16 @@ TEST(PairFile, ReadsTabsAndLineBreaksInQuotesWithEverySeparator) {
       }
     }
   }
-  EXPECT_EQ(LoadText("key\tvalue\na\t\"1\nb\t2\"\n").result, "a\t\"1\nb\t2\"\n");
-}
-
-TEST(PairFile, WarnsIfAnExportHasNoValues) {
-  const std::string etcd = R"({"header":{"revision":3},)";
-  for (const std::string& text : {etcd + R"("kvs":[{"key":"YQ=="},{"key":"Yg=="}],"count":2})",
-                                  std::string("key,value\na,\nb,\n")}) {
-    const Loaded loaded = LoadText(text);
-    EXPECT_EQ(loaded.result, "a\t\nb\t\n");
-    EXPECT_TRUE(Contains(loaded.notes, "f: note: no record has a value"));
-  }
-  EXPECT_EQ(LoadText(etcd + R"("kvs":[{"key":"YQ==","value":"MQ=="},{"key":"Yg=="}]})").notes, "");
-  EXPECT_EQ(LoadText(R"({"header":{"revision":3}})").notes, "");
 }
 
 TEST(PairFile, NamesTheLineAndTheCause) {
   for (const auto& [text, error] : std::vector<std::pair<std::string, std::string>>{
            {"a\t1\n\n\t2\n", "f:3: the key is empty"},
-           {"a\t1\nb\t\\u00eb\n", "--raw"},
+           {"key,value,note\ra,1,x\r", "f:1: a carriage return"},
            {"key,value\na,\"1\nb,2\n", "f:2: a quote is not closed"},
            {"key,value\na,\"1\n2\"\nb,Lee, Di\n", "f:4: the row has 3 columns"},
            {"a;1,5\nb;2,5\n", "--separator"},
            {"key;value\r\na;Zo\xeb\r\n", "f:2: the text is not UTF-8"},
-           {"a\t\"1\"\r\nb\t\\x00\r\n", "f:2: the file has quotes and backslashes"},
            {"{\"key\":\"a\",\"value\":1}\n{\"key\":\"b\",\"val", "f:2: this is not valid JSON"},
            {R"({"key":"a","value":null})", "null"},
            {R"({"key":"a","value":"\\x00"})", "--format scan"},
@@ -176,16 +217,6 @@ TEST(PairFile, NamesTheLineAndTheCause) {
   }
 }
 
-TEST(PairFile, WarnsIfADumpMayBeSomethingElse) {
-  EXPECT_EQ(LoadText("a\t\\x00\\\\\n").notes, "");
-  EXPECT_TRUE(Contains(LoadText("a\t\"\"\"1\"\"\"\n").notes, "--format tsv"));
-  EXPECT_TRUE(Contains(LoadText("a\tC:\\new\n").notes, "--raw"));
-  EXPECT_TRUE(Contains(LoadText("key\tvalue\na\t\\\\host\n").notes, "--raw"));
-  EXPECT_TRUE(Contains(LoadText("key\tvalue\n").notes, "--header"));
-  EXPECT_TRUE(Contains(LoadText("Our users\t\na\t1\n").notes, "heading"));
-  EXPECT_TRUE(Contains(LoadText("a\t1\nb\t10").notes, "f:2: note: the last line has no end"));
-}
-
 TEST(PairFile, FollowsTheOptions) {
   EXPECT_EQ(LoadText("a\t\"\"\"1\"\"\"\n", {.format = "tsv"}).result, "a\t\"1\"\n");
   EXPECT_EQ(LoadText("a\tC:\\new\n", {.keeps_backslashes = true}).result, "a\tC:\\\\new\n");
@@ -194,7 +225,7 @@ TEST(PairFile, FollowsTheOptions) {
   EXPECT_EQ(LoadText("x,n,id\n0,1,a\n", {.key_column = "id", .value_column = "n"}).result,
             "a\t1\n");
   EXPECT_EQ(LoadText(R"({"key":"a","value":"\\x00"})", {.format = "scan"}).result, "a\t\\x00\n");
-  EXPECT_TRUE(Contains(LoadText("a\t10", {.format = "dump"}).result, "cut off"));
+  EXPECT_TRUE(Contains(LoadText("a\t\\u00eb\n", {.format = "dump"}).result, "--raw"));
 }
 
 TEST(PairFile, KeepsTheDigitsOfNestedJson) {
@@ -204,7 +235,8 @@ TEST(PairFile, KeepsTheDigitsOfNestedJson) {
 
 TEST(PairFile, RefusesALineWithoutAnEnd) {
   std::ifstream zeros("/dev/zero");
-  EXPECT_EQ(LoadFrom(zeros, {}).result, "f:1: the record is longer than the limit of 64 MiB");
+  EXPECT_EQ(LoadFrom(zeros, {.encoding = "UTF-8"}).result,
+            "f:1: the record is longer than the limit of 64 MiB");
 }
 
 }  // namespace

@@ -1,12 +1,14 @@
 // This file reads dumps, and the TSV and CSV files of spreadsheets (RFC 4180).
+//
+// A dump has escapes, but neither quoting nor titles. A spreadsheet's file has quoting, perhaps
+// titles, and no escapes. Where that makes a difference and the file does not show which it is, the
+// user must decide.
 #include <algorithm>
 #include <map>
 #include <sstream>
 #include <vector>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
-#include "absl/strings/str_replace.h"
 #include "tools/ctl/load/pair_file.h"
 
 namespace tinykv::ctl {
@@ -22,10 +24,11 @@ struct Layout {
   char separator = '\t';
   bool has_quotes = true;
   bool has_escapes = false;
-  bool is_guessed = false;    // The user has not named the format.
-  bool skips_blanks = false;  // after a separator
-  uint64_t first_line = 1;    // of the records
-  Cells titles = {};          // empty if there are none
+  bool is_dump = false;
+  bool refuses_titles = false;  // among the records
+  bool skips_blanks = false;    // after a separator
+  uint64_t first_line = 1;      // of the records
+  Cells titles = {};            // empty if there are none
   size_t key = 0;
   size_t value = 1;
 };
@@ -59,6 +62,11 @@ absl::Status SplitRow(TextFile& text, const Layout& layout, std::string& line, C
     if (!is_quoted) {
       cell.assign(line, at, end - at);
       while (end == line.size() && cell.ends_with('\r')) cell.pop_back();
+      if (cell.contains('\r')) {
+        return text.Error(
+            "a carriage return has no line feed after it; if it ends the line, convert the file "
+            "with tr '\\r' '\\n'");
+      }
     } else if (line.find_first_not_of(" \r", at) < end) {
       return text.Error("text follows a closing quote; inside quotes, a quote is written twice");
     }
@@ -97,10 +105,9 @@ absl::Status ForEachRow(TextFile& text, const Layout& layout,
 // Returns the first rows by their lines, as far as `layout` can read them.
 std::map<uint64_t, Cells> FirstRows(const TextFile& whole, const Layout& layout) {
   std::istringstream head(whole.head());
-  std::ostringstream no_notes;
-  TextFile text(head, "", no_notes);
+  TextFile text(head, "");
+  text.Rewind(/*is_last=*/true);
   std::map<uint64_t, Cells> rows;
-  if (!text.Open("").ok()) return rows;
   ForEachRow(text, layout, [&](Cells& cells) {
     if (rows.size() < kFirstRows) rows[text.record_line()] = cells;
     return absl::OkStatus();
@@ -125,46 +132,49 @@ bool FindTitles(const TextFile& text, const FileOptions& options, Layout& layout
   return false;
 }
 
-// Returns whether the first row is above the titles, and has a key and a value.
-bool BeginsWithRecord(const TextFile& text, const Layout& layout) {
-  const auto rows = FirstRows(text, {.separator = layout.separator});
-  return !rows.empty() && rows.begin()->first < layout.first_line &&
-         WidthOf(rows.begin()->second) == 2;
-}
+// Likeness says how much a file looks like a dump.
+enum class Likeness {
+  kNone,
+  kPossible,  // `dump` can have written it, byte for byte, but so can another program.
+  kCertain,   // It also has an escape \xNN, and only for bytes for which `dump` writes one.
+};
 
-// Returns whether `dump` can have written the file, byte for byte. The dumps of all releases have
-// ascending keys, one spelling for each byte, and no empty line.
-bool IsUnchangedDump(TextFile& text) {
+// Reads the file as far as it is like a dump. The dumps of all releases have ascending keys, one
+// spelling for each byte, and no empty line. Errors: kInvalidArgument if it may be a cut dump.
+absl::StatusOr<Likeness> CompareWithDumps(TextFile& text) {
+  if (text.has_encoding()) return Likeness::kNone;
+  Likeness likeness = Likeness::kPossible;
   std::string line;
   std::string last_key;
   KeyValue pair;
-  bool is_dump = true;
-  for (text.BeginRecord(); is_dump && text.ReadLine(line); text.BeginRecord()) {
+  for (text.BeginRecord(); text.ReadLine(line); text.BeginRecord()) {
     const size_t tab = line.find('\t');
-    is_dump = tab != std::string::npos && Unescape(line.substr(0, tab), &pair.key) &&
-              Unescape(line.substr(tab + 1), &pair.value) && pair.key > last_key &&
-              !text.is_cut() && TsvLine(pair) == line + '\n';
+    if (tab == std::string::npos) return Likeness::kNone;
+    if (text.is_cut()) line.resize(tab + 1);  // The value may end within an escape.
+    if (!Unescape(line.substr(0, tab), &pair.key) || !Unescape(line.substr(tab + 1), &pair.value) ||
+        pair.key <= last_key || TsvLine(pair) != line + '\n') {
+      return Likeness::kNone;
+    }
+    if (text.is_cut()) {
+      return text.Error(
+          "the last line has no end, so this may be a dump that was cut off; "
+          "if the file is whole, end the line, or use --format tsv");
+    }
+    if (!std::ranges::all_of(pair.key + pair.value, absl::ascii_isprint))
+      likeness = Likeness::kCertain;
     last_key = pair.key;
   }
-  text.Rewind();
-  return is_dump;
-}
-
-// Returns whether a file that begins like a dump is a table with titles. A dump may have the key
-// "key" with the value "value", so the titles alone do not decide this.
-bool IsTableWithTitles(TextFile& text, const FileOptions& options) {
-  Layout table;
-  return options.has_header != false && FindTitles(text, options, table) &&
-         !BeginsWithRecord(text, table) && !IsUnchangedDump(text);
+  return likeness;
 }
 
 // Chooses the separator that occurs in most of the first rows.
 absl::Status FindSeparator(const TextFile& text, const std::string& candidates, Layout& layout) {
   std::multimap<size_t, char, std::greater<>> scores;
   for (const char separator : candidates) {
-    layout.separator = separator;
+    const Layout tried = {
+        .separator = separator, .has_quotes = separator != '\t', .first_line = layout.first_line};
     size_t score = 0;
-    for (const auto& [line, cells] : FirstRows(text, layout)) {
+    for (const auto& [line, cells] : FirstRows(text, tried)) {
       if (cells.size() > 1) ++score;
     }
     scores.emplace(score, separator);
@@ -178,10 +188,12 @@ absl::Status FindSeparator(const TextFile& text, const std::string& candidates, 
 }
 
 // Finds the separator and the titles.
-absl::Status FindColumns(TextFile& text, const FileOptions& options, Layout& layout) {
-  std::string candidates = options.format == "csv"  ? ",;|"
-                           : options.format.empty() ? "\t,;|"
-                                                    : "\t";
+absl::Status FindColumns(const TextFile& text, const FileOptions& options, Layout& layout) {
+  const auto tabbed = FirstRows(text, {.has_quotes = false});
+  const bool begins_with_tab = !tabbed.empty() && tabbed.begin()->second.size() == 2;
+  std::string candidates = options.format == "csv"                      ? ",;|"
+                           : options.format.empty() && !begins_with_tab ? "\t,;|"
+                                                                        : "\t";
   const std::string& head = text.head();
   if (head.starts_with("sep=") && head.find_first_of("\r\n") == 5) {  // Excel reads this line.
     candidates = head.substr(4, 1);
@@ -193,23 +205,7 @@ absl::Status FindColumns(TextFile& text, const FileOptions& options, Layout& lay
   }
   for (const char separator : candidates) {
     layout.separator = separator;
-    if (options.has_header == false || !FindTitles(text, options, layout)) continue;
-    const bool is_in_doubt = separator == '\t' && layout.is_guessed && !options.has_header;
-    if (is_in_doubt && BeginsWithRecord(text, layout)) {
-      return text.Error("line ", layout.first_line,
-                        " may have titles or a record; choose with --header or --no-header");
-    }
-    if (is_in_doubt && layout.first_line == 1 && layout.titles.size() == 2 &&
-        options.key_column == "key" && options.value_column == "value") {
-      text.Note("this row is left out as titles; if it is a record, use --no-header");
-    }
-    if (layout.first_line > 1)
-      text.Note(Concat("line ", layout.first_line,
-                       " has the titles, so the lines before it are left out"));
-    if (WidthOf(layout.titles) > 2)
-      text.Note(Concat("only the columns ", Quote(options.key_column), " and ",
-                       Quote(options.value_column), " are loaded"));
-    return absl::OkStatus();
+    if (options.has_header != false && FindTitles(text, options, layout)) return absl::OkStatus();
   }
   if (options.key_column != "key" || options.value_column != "value") {
     return text.Error("no row has the titles ", Quote(options.key_column), " and ",
@@ -220,17 +216,40 @@ absl::Status FindColumns(TextFile& text, const FileOptions& options, Layout& lay
   if (options.has_header == true && !rows.empty()) {
     layout.first_line = rows.begin()->first;
     layout.titles = {"", ""};
-  } else if (!options.has_header && layout.separator != '\t') {
-    text.Note("the first row is loaded as a record; if it has titles, use --header");
   }
   return absl::OkStatus();
 }
 
-// Returns whether a spreadsheet could have put these quotes around a cell.
-bool IsInQuotes(const std::string& cell) {
-  return cell.size() >= 2 && cell.front() == '"' && cell.back() == '"' &&
-         !absl::StrContains(absl::StrReplaceAll(cell.substr(1, cell.size() - 2), {{"\"\"", ""}}),
-                            '"');
+absl::Status AskForHeader(const TextFile& text, uint64_t line) {
+  return text.ErrorAt(
+      line,
+      "this row may have titles or a record; --header says that the file has a row of titles, "
+      "and --no-header that it has none");
+}
+
+// Returns whether a cell has only a few words, as most titles do.
+bool HasOnlyWords(const std::string& cell) {
+  constexpr size_t kTitleBytesMax = 64;
+  return cell.size() <= kTitleBytesMax &&
+         cell.find_first_of("0123456789:/@{[") == std::string::npos;
+}
+
+// Returns an error if the titles may be a record, or the first record may be titles.
+absl::Status CheckTitles(const TextFile& text, const Layout& layout, bool may_be_dump) {
+  const auto rows =
+      FirstRows(text, {.separator = layout.separator, .has_quotes = layout.has_quotes});
+  const auto first = rows.lower_bound(layout.first_line);
+  if (!layout.titles.empty()) {
+    const bool follows_record =
+        std::any_of(rows.begin(), first, [](const auto& row) { return WidthOf(row.second) == 2; });
+    const bool is_in_doubt = WidthOf(layout.titles) == 2 && (may_be_dump || follows_record);
+    return is_in_doubt ? AskForHeader(text, layout.first_line) : absl::OkStatus();
+  }
+  if (may_be_dump || std::distance(first, rows.end()) < 2) return absl::OkStatus();
+  const Cells& cells = first->second;
+  const bool is_in_doubt = cells.size() > 1 && WidthOf(cells) <= 2 && cells[0].size() > 1 &&
+                           std::ranges::all_of(cells, HasOnlyWords);
+  return is_in_doubt ? AskForHeader(text, first->first) : absl::OkStatus();
 }
 
 absl::Status CheckWidth(const TextFile& text, const Layout& layout, const Cells& cells) {
@@ -249,53 +268,84 @@ absl::Status CheckWidth(const TextFile& text, const Layout& layout, const Cells&
                     ", and --key-column and --value-column choose among titles");
 }
 
-// Decides whether a file with tabs is a dump that was saved again, or comes from a spreadsheet.
-absl::Status FindQuoting(TextFile& text, Layout& layout) {
-  bool has_quotes = false;
-  bool has_backslashes = false;
-  bool has_open_quote = false;
-  TKV_RETURN_IF_ERROR(ForEachRow(text, layout, [&](Cells& cells) {
-    for (const std::string& cell : cells) {
-      has_quotes = has_quotes || IsInQuotes(cell);
-      has_open_quote = has_open_quote || (cell.starts_with('"') && !IsInQuotes(cell));
-      has_backslashes = has_backslashes || (layout.has_escapes && absl::StrContains(cell, '\\'));
-    }
-    // A tab or a line break between quotes makes a row seem too wide or too narrow.
-    has_quotes = has_quotes || (has_open_quote && !CheckWidth(text, layout, cells).ok());
-    if (has_quotes && has_backslashes) {
-      return text.Error(
-          "the file has quotes and backslashes; --format tsv reads the quotes, and --format dump "
-          "the escapes");
-    }
-    if (has_quotes)
-      text.Note("the quotes are read as those of a spreadsheet; --format dump keeps them");
-    return absl::OkStatus();
-  }));
-  layout.has_quotes = has_quotes;
-  return absl::OkStatus();
+// Quoting says what a spreadsheet's quoting would make of a cell.
+enum class Quoting { kNone, kNeedless, kNeeded, kOpen };
+
+Quoting QuotingOf(const std::string& cell) {
+  const size_t first = cell.find_first_not_of(' ');
+  if (first == std::string::npos || cell[first] != '"') return Quoting::kNone;
+  size_t last = cell.find('"', first + 1);
+  while (last != std::string::npos && cell[last + 1] == '"') last = cell.find('"', last + 2);
+  if (last == std::string::npos) return Quoting::kOpen;
+  if (last != cell.find_last_not_of(' ')) return Quoting::kNone;
+  return cell.find_first_of("\",", first + 1) < last ? Quoting::kNeeded : Quoting::kNeedless;
 }
 
-// Replaces a cell by the bytes that it stands for.
-absl::Status Decode(TextFile& text, const Layout& layout, std::string& cell) {
-  if (layout.is_guessed && !IsUtf8(cell)) {
-    constexpr char kAdvice[] =
-        "the text is not UTF-8; name its encoding, as in --encoding windows-1252, or name a "
-        "--format to keep the bytes";
-    if (layout.has_quotes || text.is_foreign()) return text.Error(kAdvice);
-    text.Note(kAdvice);
+// Reads a file with tabs, and decides whether it has quoting. It has if it has titles, and quotes
+// that only a spreadsheet would write. Other quotes and all escapes are in doubt.
+absl::Status FindQuoting(TextFile& text, const FileOptions& options, Layout& layout) {
+  const bool has_titles = !layout.titles.empty();
+  const std::string as_dump = has_titles ? "--format dump --header" : "--format dump";
+  uint64_t quote_line = 0;
+  bool needs_quotes = false;
+  std::string bytes;
+  layout.has_quotes = false;
+  text.Rewind();
+  TKV_RETURN_IF_ERROR(ForEachRow(text, layout, [&](Cells& cells) {
+    for (const std::string& cell : cells) {
+      const size_t column = &cell - cells.data();
+      const bool is_loaded = column == layout.key || column == layout.value;
+      if (is_loaded && !options.keeps_backslashes && cell.contains('\\') &&
+          Unescape(cell, &bytes)) {
+        return text.Error("the backslashes may be escapes; ", as_dump,
+                          " reads them, and --format tsv keeps them");
+      }
+      const Quoting quoting = QuotingOf(cell);
+      if (quoting == Quoting::kNone) continue;
+      if (quote_line == 0) quote_line = text.record_line();
+      needs_quotes = needs_quotes || quoting == Quoting::kNeeded || quote_line == layout.first_line;
+    }
+    // A tab or a line break between quotes makes a row seem too wide or too narrow.
+    needs_quotes = needs_quotes || (quote_line != 0 && !CheckWidth(text, layout, cells).ok());
+    return absl::OkStatus();
+  }));
+  layout.has_quotes = has_titles && needs_quotes;
+  if (quote_line == 0 || layout.has_quotes) return absl::OkStatus();
+  return text.ErrorAt(quote_line,
+                      "the quotes may be those of a spreadsheet; --format tsv reads them, and ",
+                      as_dump, " keeps them");
+}
+
+absl::StatusOr<Layout> FindLayout(TextFile& text, const FileOptions& options) {
+  const bool names_titles = options.key_column != "key" || options.value_column != "value";
+  const bool names_columns =
+      names_titles || options.has_header == true || !options.separator.empty();
+  Likeness likeness = Likeness::kNone;
+  if (options.format.empty() && !names_columns) {
+    TKV_ASSIGN_OR_RETURN(likeness, CompareWithDumps(text));
+    text.Rewind();
   }
-  if (layout.is_guessed && !layout.has_quotes && IsInQuotes(cell)) {
-    text.Note(
-        "the quotes become part of the data; if a spreadsheet has added them, use --format tsv");
+  const bool is_dump = options.format == "dump" || likeness == Likeness::kCertain;
+  const bool may_be_dump = likeness == Likeness::kPossible;
+  Layout layout;
+  if (!is_dump || names_columns) TKV_RETURN_IF_ERROR(FindColumns(text, options, layout));
+  if (is_dump && layout.separator == '\t') {
+    layout.is_dump = true;
+    layout.has_quotes = false;
+    layout.has_escapes = !options.keeps_backslashes;
+    return layout;
   }
-  if (!layout.has_escapes || !absl::StrContains(cell, '\\')) return absl::OkStatus();
-  auto bytes = BytesOfText(cell, TextForm::kEscaped);
-  if (!bytes.ok())
-    return text.Error(MessageOf(bytes.status()), "; --raw keeps backslashes as they are");
-  if (layout.is_guessed && (!layout.titles.empty() || Escape(*bytes) != cell))
-    text.Note("backslashes are read as escapes; --raw keeps them");
-  cell = *std::move(bytes);
-  return absl::OkStatus();
+  if (may_be_dump && text.head().starts_with("sep=\t\n")) {
+    return text.Error(
+        "this line may name the separator; --format tsv reads it so, and --format dump loads it");
+  }
+  if (options.format.empty() && layout.separator == '\t') {
+    TKV_RETURN_IF_ERROR(FindQuoting(text, options, layout));
+  }
+  if (options.has_header || names_titles) return layout;
+  TKV_RETURN_IF_ERROR(CheckTitles(text, layout, may_be_dump));
+  layout.refuses_titles = !may_be_dump;
+  return layout;
 }
 
 bool LooksLikeTitles(const KeyValue& pair) {
@@ -306,19 +356,21 @@ bool LooksLikeTitles(const KeyValue& pair) {
 absl::Status ReadRows(TextFile& text, const Layout& layout, KeyAccess::PairSink sink) {
   return ForEachRow(text, layout, [&](Cells& cells) {
     if (!layout.titles.empty() && text.record_line() == layout.first_line) return absl::OkStatus();
+    if (text.is_cut() && layout.is_dump) {
+      return text.Error("the last line has no end, so the dump was cut off");
+    }
     TKV_RETURN_IF_ERROR(CheckWidth(text, layout, cells));
     KeyValue pair = {cells[layout.key], std::move(cells[layout.value])};
-    TKV_RETURN_IF_ERROR(Decode(text, layout, pair.key));
-    TKV_RETURN_IF_ERROR(Decode(text, layout, pair.value));
-    if (layout.is_guessed && LooksLikeTitles(pair)) {
-      text.Note(
-          "this row looks like titles, but is loaded, because a dump can have such a record; "
-          "--header leaves out the first such row");
+    for (std::string* cell : {&pair.key, &pair.value}) {
+      if (!layout.has_escapes || !cell->contains('\\')) continue;
+      auto bytes = BytesOfText(*cell, TextForm::kEscaped);
+      if (!bytes.ok())
+        return text.Error(MessageOf(bytes.status()), "; --raw keeps backslashes as they are");
+      *cell = *std::move(bytes);
     }
-    if (text.is_cut() && layout.has_escapes) {
-      if (!layout.is_guessed)
-        return text.Error("the last line has no end, so the dump was cut off");
-      text.Note("the last line has no end; if this is a dump, it was cut off");
+    if (layout.refuses_titles && LooksLikeTitles(pair)) {
+      return text.Error("this row looks like titles; remove it, or load it as a record with ",
+                        layout.titles.empty() ? "--no-header" : "--header");
     }
     return sink(pair);
   });
@@ -326,28 +378,16 @@ absl::Status ReadRows(TextFile& text, const Layout& layout, KeyAccess::PairSink 
 
 }  // namespace
 
-absl::StatusOr<PairReader> OpenTable(TextFile& text, const FileOptions& options) {
-  const Layout dump = {.has_quotes = false,
-                       .has_escapes = !options.keeps_backslashes,
-                       .is_guessed = options.format.empty()};
-  const auto rows = FirstRows(text, dump);
-  const bool names_columns = options.has_header == true || !options.separator.empty() ||
-                             options.key_column != "key" || options.value_column != "value";
-  const bool may_be_dump =
-      dump.is_guessed ? !text.is_foreign() && (rows.empty() || rows.begin()->second.size() == 2)
-                      : options.format == "dump";
-  Layout layout = dump;
-  if (names_columns || !may_be_dump || (dump.is_guessed && IsTableWithTitles(text, options))) {
-    layout.has_quotes = true;
-    TKV_RETURN_IF_ERROR(FindColumns(text, options, layout));
-    layout.has_quotes = layout.separator != '\t' || !(dump.is_guessed || may_be_dump);
-    if (!layout.has_quotes && dump.is_guessed) TKV_RETURN_IF_ERROR(FindQuoting(text, layout));
-    layout.has_escapes = dump.has_escapes && !layout.has_quotes;
+absl::StatusOr<PairReader> OpenTable(TextFile& text, const FileOptions& options,
+                                     std::ostream& notes) {
+  TKV_ASSIGN_OR_RETURN(const Layout layout, FindLayout(text, options));
+  const std::string note = Concat("tinykv-ctl: ", text.name(), ':', layout.first_line, ": note: ");
+  if (!layout.titles.empty() && layout.first_line > 1) {
+    notes << note << "this line has the titles, so the lines before it are left out\n";
   }
-  const bool may_have_heading =
-      rows.size() > 1 && WidthOf(rows.begin()->second) == 1 && WidthOf(rows.rbegin()->second) > 1;
-  if (may_have_heading && layout.is_guessed && layout.titles.empty() && !options.has_header) {
-    text.Note("the first row has no value; if it is a heading, remove it");
+  if (WidthOf(layout.titles) > 2) {
+    notes << note << "only the columns " << Quote(options.key_column) << " and "
+          << Quote(options.value_column) << " are loaded\n";
   }
   return PairReader(
       [&text, layout](KeyAccess::PairSink sink) { return ReadRows(text, layout, sink); });

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
 #include <cstdlib>
 #include <string_view>
 #include <utility>
@@ -18,16 +19,13 @@ using std::string_view_literals::operator""sv;  // NOLINT(misc-unused-using-decl
 constexpr size_t kChunkBytes = 64 << 10;
 constexpr std::string_view kUtf8Mark = "\xef\xbb\xbf";
 
-// Returns the encoding that the first bytes show, or "" for UTF-8.
+// Returns the encoding that a byte order mark names, or "" if there is none.
 std::string EncodingOf(std::string_view bytes) {
   if (bytes.starts_with("\xff\xfe\0\0"sv)) return "UTF-32LE";
   if (bytes.starts_with("\0\0\xfe\xff"sv)) return "UTF-32BE";
   if (bytes.starts_with("\xff\xfe")) return "UTF-16LE";
   if (bytes.starts_with("\xfe\xff")) return "UTF-16BE";
-  // Without a mark, every other byte of the first three letters is 0.
-  std::string zeros;
-  for (const char byte : bytes.substr(0, 6)) zeros += byte == 0 ? '0' : 'x';
-  return zeros == "x0x0x0" ? "UTF-16LE" : zeros == "0x0x0x" ? "UTF-16BE" : "";
+  return bytes.starts_with(kUtf8Mark) ? "UTF-8" : "";
 }
 
 // Returns why the bytes are no text, or "".
@@ -45,13 +43,18 @@ TextFile::~TextFile() {
   if (converter_) iconv_close(*converter_);
 }
 
-absl::Status TextFile::Open(std::string encoding) {
+absl::Status TextFile::Open(std::string encoding, bool may_be_binary) {
   origin_ = in_.tellg();
   const std::string first = ReadBytes();
   if (!OtherFormatOf(first).empty()) return Error(OtherFormatOf(first));
   if (encoding.empty()) encoding = EncodingOf(first);
-  if (!encoding.empty()) {
-    iconv_t converter = iconv_open("UTF-8", encoding.c_str());
+  has_encoding_ = !encoding.empty();
+  // Most text in UTF-16 is also valid UTF-8, but would be other data.
+  if (!has_encoding_ && first.contains('\0')) {
+    return Error("the file has null bytes; name its encoding, as in --encoding UTF-16LE or UTF-8");
+  }
+  if (has_encoding_ || !may_be_binary) {
+    iconv_t converter = iconv_open("UTF-8", has_encoding_ ? encoding.c_str() : "UTF-8");
     if (reinterpret_cast<intptr_t>(converter) == -1) {
       return InvalidArgument("the encoding ", Quote(encoding),
                              " is unknown; iconv --list shows all");
@@ -60,15 +63,6 @@ absl::Status TextFile::Open(std::string encoding) {
   }
   Rewind();
   head_ = text_.substr(next_);
-  // A cell may have other line breaks than the file, so the first one counts.
-  const size_t end = head_.find_first_of("\r\n");
-  const bool has_return = end != std::string::npos && head_[end] == '\r';
-  const size_t after = head_.find_first_not_of('\r', end);
-  const bool is_windows = has_return && after != std::string::npos && head_[after] == '\n';
-  if (has_return && !is_windows &&
-      std::ranges::count(head_, '\r') > std::ranges::count(head_, '\n'))
-    line_end_ = '\r';
-  is_foreign_ = converter_ || first.starts_with(kUtf8Mark) || is_windows || line_end_ == '\r';
   return status_;
 }
 
@@ -89,7 +83,7 @@ void TextFile::Rewind(bool is_last) {
 bool TextFile::ReadLine(std::string& line) {
   line.clear();
   while (Peek() != EOF) {
-    const size_t end = std::min(text_.find(line_end_, next_), text_.size());
+    const size_t end = std::min(text_.find('\n', next_), text_.size());
     line.append(text_, next_, end - next_);
     next_ = end;
     is_cut_ = end == text_.size();
@@ -103,15 +97,6 @@ bool TextFile::ReadLine(std::string& line) {
 void TextFile::BeginRecord() {
   record_line_ = line_;
   record_offset_ = offset_;
-}
-
-void TextFile::Note(const std::string& text) {
-  if (noted_.insert(text).second)
-    notes_ << "tinykv-ctl: " << name_ << ':' << record_line_ << ": note: " << text << '\n';
-}
-
-void TextFile::NoteAboutFile(const std::string& text) {
-  if (noted_.insert(text).second) notes_ << "tinykv-ctl: " << name_ << ": note: " << text << '\n';
 }
 
 bool TextFile::Fill() {
@@ -139,12 +124,13 @@ std::string TextFile::ReadBytes() {
         .read(bytes.data(), std::ssize(bytes));
   } else {
     bytes.resize(in_.read(bytes.data(), std::ssize(bytes)).gcount());
-    if (in_.bad()) status_.Update(ErrnoStatus("read", name_, errno));
+    // std::cin takes an error for the end of the input.
+    if (in_.bad() || std::ferror(stdin) != 0) status_.Update(ErrnoStatus("read", name_, errno));
     if (origin_ == -1 && keeps_copy_ && !bytes.empty()) Keep(bytes);
   }
   if (!copy_)
-    status_.Update(
-        ErrnoStatus("write", "a copy of the input in TMPDIR (--no-check needs none)", errno));
+    status_.Update(ErrnoStatus(
+        "write", "a copy of the input in TMPDIR (--no-check with --format needs none)", errno));
   offset_ += bytes.size();
   return bytes;
 }
@@ -179,8 +165,10 @@ void TextFile::Convert(const std::string& bytes) {
   text_.resize(text_.size() - to_left);
   unconverted_.erase(0, unconverted_.size() - from_left);
   if (from_left == 0 || may_continue) return;
-  record_line_ = line_ + std::ranges::count(text_, line_end_);
-  status_ = Error("a character is not valid in the file's encoding; is --encoding right?");
+  record_line_ = line_ + std::ranges::count(text_, '\n');
+  status_ = Error(has_encoding_
+                      ? "a character is not valid in the file's encoding; is --encoding right?"
+                      : "the text is not UTF-8; name its encoding, as in --encoding windows-1252");
 }
 
 }  // namespace tinykv::ctl

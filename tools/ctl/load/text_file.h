@@ -1,7 +1,7 @@
 // TextFile reads a file or a pipe as UTF-8, several times if necessary, and in bounded memory.
 //
-// It converts other encodings, and removes a byte order mark. Lines may end as on Linux, Windows or
-// old Macs. What comes from a pipe is kept in a temporary file.
+// It converts the encoding that the user or a byte order mark names, and removes the mark. A line
+// ends with a line feed. What comes from a pipe is kept in a temporary file.
 //
 // Thread-safety: none.
 #pragma once
@@ -12,7 +12,6 @@
 #include <fstream>
 #include <istream>
 #include <optional>
-#include <set>
 #include <string>
 
 #include "common/base/status.h"
@@ -21,16 +20,17 @@ namespace tinykv::ctl {
 
 class TextFile {
  public:
-  // Both streams must outlive this object. `name` is for messages.
-  TextFile(std::istream& in, std::string name, std::ostream& notes)
-      : in_(in), name_(std::move(name)), notes_(notes) {}
+  // `in` must outlive this object. `name` is for messages.
+  TextFile(std::istream& in, std::string name) : in_(in), name_(std::move(name)) {}
   ~TextFile();
 
   TextFile(const TextFile&) = delete;
   TextFile& operator=(const TextFile&) = delete;
 
-  // Call this first. If `encoding` is empty, the first bytes show it. Errors: kInvalidArgument.
-  absl::Status Open(std::string encoding);
+  // Prepares the conversion. If `encoding` is empty and the file has no byte order mark, it must be
+  // UTF-8, unless `may_be_binary`. Without this call, no byte is converted.
+  // Errors: kInvalidArgument.
+  absl::Status Open(std::string encoding, bool may_be_binary);
   // Begins again. If `is_last`, the rest of a pipe is not kept.
   void Rewind(bool is_last = false);
 
@@ -39,7 +39,7 @@ class TextFile {
     return next_ < text_.size() || Fill() ? static_cast<unsigned char>(text_[next_]) : EOF;
   }
   // REQUIRES: Peek() has returned a byte.
-  void Skip() { line_ += text_[next_++] == line_end_ ? 1 : 0; }
+  void Skip() { line_ += text_[next_++] == '\n' ? 1 : 0; }
   // Reads the next line, without its last byte: a line from Windows keeps its carriage return.
   // Returns false at the end and after an error.
   bool ReadLine(std::string& line);
@@ -50,17 +50,18 @@ class TextFile {
   // Returns an error about the current record.
   template <typename... Parts>
   absl::Status Error(const Parts&... parts) const {
-    return status_.ok() ? InvalidArgument(name_, ":", record_line_, ": ", parts...) : status_;
+    return ErrorAt(record_line_, parts...);
   }
-  // Tells the user about the current record, unless the same was told before.
-  void Note(const std::string& text);
-  // Does the same, but names no line.
-  void NoteAboutFile(const std::string& text);
+  template <typename... Parts>
+  absl::Status ErrorAt(uint64_t line, const Parts&... parts) const {
+    return status_.ok() ? InvalidArgument(name_, ":", line, ": ", parts...) : status_;
+  }
 
   // Returns the first 64 KiB.
   const std::string& head() const { return head_; }
-  // Returns whether the encoding or the line ends show that another program has saved the file.
-  bool is_foreign() const { return is_foreign_; }
+  // Returns whether the file has a byte order mark, or the user has named its encoding.
+  bool has_encoding() const { return has_encoding_; }
+  const std::string& name() const { return name_; }
   // Returns whether the last line that was read has no end.
   bool is_cut() const { return is_cut_; }
   uint64_t record_line() const { return record_line_; }
@@ -75,8 +76,6 @@ class TextFile {
 
   std::istream& in_;
   const std::string name_;
-  std::ostream& notes_;
-  std::set<std::string> noted_;
   std::streampos origin_ = -1;  // -1 for a pipe
   std::string first_bytes_;     // of a pipe
   std::fstream copy_;           // has the rest of it
@@ -84,8 +83,7 @@ class TextFile {
   bool keeps_copy_ = true;
   std::optional<iconv_t> converter_;
   std::string head_;
-  char line_end_ = '\n';
-  bool is_foreign_ = false;
+  bool has_encoding_ = false;
 
   absl::Status status_;
   uint64_t offset_ = 0;      // of the next bytes in the input

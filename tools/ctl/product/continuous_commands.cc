@@ -92,13 +92,13 @@ const char* ConsequenceOf(const backup::Catalog& catalog, size_t problems) {
 
 ExitCode RunFollow(Session& session, const Arguments& arguments) {
   backup::FollowRequest request = {.folder = WithoutLastSlashes(arguments.directory)};
-  const auto set = []<typename Time>(Time& time, double seconds) {
-    if (seconds > 0) time = std::chrono::round<Time>(std::chrono::duration<double>(seconds));
+  const auto set = []<typename Time>(Time& time, std::optional<Duration> chosen) {
+    if (chosen) time = std::chrono::round<Time>(*chosen);
   };
-  set(request.interval, arguments.interval_seconds);
-  set(request.retention.keep, arguments.keep_seconds);
-  set(request.retention.full_interval, arguments.full_seconds);
-  set(request.hold, arguments.hold_seconds);
+  set(request.interval, arguments.interval);
+  set(request.retention.keep, arguments.keep);
+  set(request.retention.full_interval, arguments.full_interval);
+  set(request.hold, arguments.hold);
   Mutex mutex;
   request.on_note = [&](const std::string& text) {
     MutexLock lock(mutex);

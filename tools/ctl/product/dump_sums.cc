@@ -7,7 +7,6 @@
 #include <cstdio>
 #include <filesystem>
 #include <memory>
-#include <optional>
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/numbers.h"
@@ -63,26 +62,26 @@ absl::StatusOr<DumpSum> ReadSum(const std::string& path) {
   return sum;
 }
 
-absl::Status CompareWithSum(const std::string& path, const std::string& sum_path,
-                            std::ostream& notes) {
+absl::StatusOr<bool> CompareWithSum(const std::string& path, const std::string& sum_path,
+                                    std::ostream& notes) {
   TKV_ASSIGN_OR_RETURN(const DumpSum wanted, ReadSum(sum_path));
   TKV_ASSIGN_OR_RETURN(const DumpSum found, SumOfFile(path));
   if (found.bytes > wanted.bytes) {
     // Damage adds no bytes, but an editor does, and so do the line ends of Windows.
     notes << "tinykv-ctl: " << path << " has grown since it was dumped, so it is not verified\n";
-    return absl::OkStatus();
+    return false;
   }
   if (found.bytes < wanted.bytes) {
     return DataLoss(path, " was cut off or changed: it has ", found.bytes,
                     " bytes, but the dump had ", Counted(wanted.records, "record"), " in ",
                     wanted.bytes, " bytes");
   }
-  if (found.checksum == wanted.checksum) return absl::OkStatus();
+  if (found.checksum == wanted.checksum) return true;
   return DataLoss(path, " was damaged or changed: its checksum is not that of the dump");
 }
 
-// If `path` is the beginning of the longer file `dump`, returns whether it ends within a record.
-absl::StatusOr<std::optional<bool>> FindCut(const std::string& path, const std::string& dump) {
+// Returns whether `path` is the beginning of the longer file `dump`.
+absl::StatusOr<bool> IsBeginningOf(const std::string& path, const std::string& dump) {
   TKV_ASSIGN_OR_RETURN(const auto part, PosixFileSystem().Open(path));
   TKV_ASSIGN_OR_RETURN(const auto whole, PosixFileSystem().Open(dump));
   std::string ours(kDumpBlockBytes, 0);
@@ -90,36 +89,26 @@ absl::StatusOr<std::optional<bool>> FindCut(const std::string& path, const std::
   for (uint64_t offset = 0;; offset += ours.size()) {
     TKV_ASSIGN_OR_RETURN(const auto block, part->Read(offset, ours.size(), ours.data()));
     TKV_ASSIGN_OR_RETURN(const auto other, whole->Read(offset, block.size() + 1, theirs.data()));
-    if (block.empty() || other.size() <= block.size() || !other.starts_with(block)) {
-      return std::nullopt;
-    }
+    if (block.empty() || other.size() <= block.size() || !other.starts_with(block)) return false;
     TKV_ASSIGN_OR_RETURN(const uint64_t size, part->Size());
-    if (offset + block.size() == size) return !block.ends_with('\n') && !other.ends_with('\n');
+    if (offset + block.size() == size) return true;
   }
 }
 
-absl::Status CompareWithNeighbours(const std::string& path, std::ostream& notes) {
+absl::Status CompareWithNeighbours(const std::string& path) {
   const std::string folder = DirectoryOf(path);
   const auto names = PosixFileSystem().List(folder);
   if (!names.ok()) return absl::OkStatus();  // Loading a file needs no right to list its folder.
-  const uint64_t bytes = PosixFileSystem().FileSize(path).value_or(0);
-  absl::Status cut;
   for (const std::string& name : *names) {
     if (!name.ends_with(kSumSuffix)) continue;
     const std::string dump = JoinPath(folder, name.substr(0, name.size() - kSumSuffix.size()));
     std::error_code error;
     if (!std::filesystem::is_regular_file(dump, error)) continue;
-    const std::optional<bool> is_within_record = FindCut(path, dump).value_or(std::nullopt);
-    if (!is_within_record) continue;
-    if (*is_within_record) {
-      cut = DataLoss(path, " is a copy of the dump ", dump, " that was cut off within a record; ",
-                     "if the last line is right, end it with a newline");
-    } else if (bytes + 1 < PosixFileSystem().FileSize(dump).value_or(0)) {
-      // Users take the first lines as a sample, and an older dump may begin like a newer one.
-      notes << "tinykv-ctl: " << path << " has only the first records of the dump " << dump << '\n';
-    }
+    if (!IsBeginningOf(path, dump).value_or(false)) continue;
+    return DataLoss(path, " has only the beginning of the dump ", dump,
+                    "; if it was not cut off by mistake, use --no-check");
   }
-  return cut;
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -130,7 +119,7 @@ absl::Status PublishDump(const std::string& written, const std::string& path, ui
   TKV_ASSIGN_OR_RETURN(DumpSum sum, SumOfFile(written));
   sum.records = records;
   const std::string sum_path = Concat(path, kSumSuffix);
-  const std::string new_path = Concat(sum_path, ".new");
+  const std::string new_path = Concat(written, ".sum");
   // A user who may read the dump must be able to read its sum.
   struct stat dump = {};
   if (stat(written.c_str(), &dump) != 0) return ErrnoStatus("stat", written, errno);
@@ -149,15 +138,21 @@ absl::Status PublishDump(const std::string& written, const std::string& path, ui
   return disk.SyncDirectory(DirectoryOf(path));
 }
 
-absl::Status VerifyDump(const std::string& path, std::ostream& notes) {
+absl::StatusOr<bool> VerifyDump(const std::string& name, std::ostream& notes) {
   std::error_code error;
-  if (!std::filesystem::is_regular_file(path, error)) return absl::OkStatus();
+  const std::string path = std::filesystem::is_symlink(name, error)
+                               ? std::filesystem::canonical(name, error).string()
+                               : name;
+  if (!std::filesystem::is_regular_file(path, error)) return false;
   const std::string sum_path = Concat(path, kSumSuffix);
-  if (!PosixFileSystem().Exists(sum_path)) return CompareWithNeighbours(path, notes);
-  const absl::Status status = CompareWithSum(path, sum_path, notes);
-  if (status.ok()) return absl::OkStatus();
-  return WithMessage(status,
-                     Concat(MessageOf(status), "; to load the file as it is, delete ", sum_path));
+  if (!PosixFileSystem().Exists(sum_path)) {
+    TKV_RETURN_IF_ERROR(CompareWithNeighbours(path));
+    return false;
+  }
+  const absl::StatusOr<bool> is_dump = CompareWithSum(path, sum_path, notes);
+  if (is_dump.ok()) return *is_dump;
+  return WithMessage(is_dump.status(), Concat(MessageOf(is_dump.status()),
+                                              "; to load the file as it is, delete ", sum_path));
 }
 
 }  // namespace tinykv::ctl

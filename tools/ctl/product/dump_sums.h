@@ -16,9 +16,9 @@ namespace tinykv::ctl {
 absl::Status PublishDump(const std::string& written, const std::string& path, uint64_t records,
                          absl::FunctionRef<absl::Status()> rename);
 
-// Compares a file with its sum. If it has none, finds out whether it is the beginning of a dump in
-// the same folder. Errors: kDataLoss if the sum differs and the file has not grown, or if the file
-// ends within a record of that dump.
-absl::Status VerifyDump(const std::string& path, std::ostream& notes);
+// Compares a file with its sum, and returns whether this proves that it is a dump. Follows links.
+// Errors: kDataLoss if the sum differs and the file has not grown, or if a file without a sum is
+// the beginning of a dump in the same folder.
+absl::StatusOr<bool> VerifyDump(const std::string& name, std::ostream& notes);
 
 }  // namespace tinykv::ctl

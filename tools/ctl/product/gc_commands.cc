@@ -134,7 +134,7 @@ absl::StatusOr<rangepb::BarrierResponse> ChangeHold(const Session& session, cons
   rangepb::BarrierRequest request;
   TKV_ASSIGN_OR_RETURN(*request.mutable_name(), BytesOfText(arguments.key, arguments.form()));
   request.set_timestamp(timestamp);
-  request.set_ttl_seconds(arguments.ttl_seconds);
+  request.set_ttl_seconds(arguments.ttl_seconds().count());
   return AskHistory<rangepb::BarrierResponse>(session, call, request);
 }
 

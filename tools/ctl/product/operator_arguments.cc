@@ -1,4 +1,4 @@
-#include <map>
+#include <chrono>
 
 #include <CLI/CLI.hpp>
 
@@ -75,34 +75,24 @@ CLI::Option* AddBases(CLI::App& command, Arguments& arguments, const char* help)
       ->allow_extra_args(false);
 }
 
-CLI::Option* AddTime(CLI::App& command, const char* name, double& seconds, double seconds_min,
-                     double seconds_max, const char* help) {
-  const std::map<std::string, double> units = {
-      {"ms", 0.001}, {"s", 1}, {"m", 60}, {"h", 3600}, {"d", 86'400}};
-  CLI::AsNumberWithUnit with_unit(
-      units, CLI::AsNumberWithUnit::Options(CLI::AsNumberWithUnit::UNIT_REQUIRED));
-  return command.add_option(name, seconds, help)
-      ->transform(with_unit.description(""))
-      ->check(CLI::Range(seconds_min, seconds_max).description(""))
-      ->type_name("TIME");
-}
-
 void AddFollowOptions(CLI::App& command, Arguments& arguments) {
-  constexpr double kTenYears = 10 * 365 * 86'400.0;
+  constexpr Config::Range<Duration> kLong = {std::chrono::seconds(1), std::chrono::days(3650)};
+  constexpr Config::Range<Duration> kShort = {std::chrono::milliseconds(100),
+                                              std::chrono::seconds(30)};
   CLI::Option* follow = command
                             .add_flag("--follow", arguments.is_continuous,
                                       "Keep running, and add all later commits to the folder")
                             ->needs("--to")
                             ->excludes("--base", "--at");
   for (CLI::Option* option : {
-           AddTime(command, "--keep", arguments.keep_seconds, 1, kTenYears,
-                   "Keep the moments up to this age restorable [7d]"),
-           AddTime(command, "--full-every", arguments.full_seconds, 1, kTenYears,
-                   "Make a full backup at least this often [1d]"),
-           AddTime(command, "--interval", arguments.interval_seconds, 0.1, 30,
-                   "Write a file of changes this often; at most 30s [2s]"),
-           AddTime(command, "--hold", arguments.hold_seconds, 1, kTenYears,
-                   "The cluster keeps its versions this long for a stopped backup [1d]"),
+           AddDuration(command, "--keep", arguments.keep,
+                       "Keep the moments up to this age restorable [7d]", kLong),
+           AddDuration(command, "--full-every", arguments.full_interval,
+                       "Make a full backup at least this often [1d]", kLong),
+           AddDuration(command, "--interval", arguments.interval,
+                       "Write a file of changes this often; at most 30s [2s]", kShort),
+           AddDuration(command, "--hold", arguments.hold,
+                       "The cluster keeps its versions this long for a stopped backup [1d]", kLong),
        }) {
     option->needs(follow);
   }

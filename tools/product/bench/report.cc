@@ -1,11 +1,13 @@
 #include "tools/product/bench/report.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdio>
+#include <fstream>
 #include <nlohmann/json.hpp>
 
 #include "common/base/check.h"
-#include "common/env/file_system.h"
+#include "common/base/status.h"
 
 namespace tinykv::bench {
 
@@ -62,7 +64,9 @@ std::string ToJson(const std::vector<Row>& rows) {
 absl::Status Publish(const std::vector<Row>& rows, const std::string& json_file) {
   std::fputs(ToTable(rows).c_str(), stdout);
   if (json_file.empty()) return absl::OkStatus();
-  return WriteFileAtomically(PosixFileSystem(), json_file, ToJson(rows));
+  std::ofstream file(json_file);
+  return file << ToJson(rows) << std::flush ? absl::OkStatus()
+                                            : ErrnoStatus("write", json_file, errno);
 }
 
 }  // namespace tinykv::bench

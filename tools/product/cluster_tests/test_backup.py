@@ -12,7 +12,7 @@ import threading
 
 from .cluster import BIN, ROOT, ClusterTest
 
-ODD = "\\x00\tzero\n\\xff\\xff\t\\x00\\x0a\nempty\t\nlong\t" + "x" * 300 + "\n"
+ODD = "\\x00\tzero\nempty\t\nlong\t" + "x" * 300 + "\n\\xff\\xff\t\\x00\\x0a\n"
 ACCOUNTS = [f"{letter}-account" for letter in "bnz"]
 
 
@@ -79,7 +79,7 @@ class BackupSteps(ClusterTest):
 class BackupTest(BackupSteps):
     def test_a_busy_cluster_is_restored_into_one_of_another_size(self):
         self.begin()
-        self.must("load", "-", typed=ODD + random_pairs(3000, 200))
+        self.must("load", "-", "--format", "dump", typed=ODD + random_pairs(3000, 200))
         for key in "5m":
             self.split(key)
         stop = threading.Event()
@@ -227,7 +227,7 @@ class BackupTest(BackupSteps):
         self.assertEqual({path.stat().st_mode & 0o777 for path in self.root.glob("mon*")}, {0o600})
         self.delete_all()
         cut.write_text(whole[:-4])
-        self.assert_refused("cut off within a record", "load", cut)
+        self.assert_refused("has only the beginning of the dump", "load", cut)
         for damaged in (whole[:-4], "a\t1\n", "", whole.replace("1000", "9000")):
             dump.write_text(damaged)
             self.assert_refused("delete monday.tsv.tinykv-sum; nothing was", "load", dump.name)
@@ -240,13 +240,18 @@ class BackupTest(BackupSteps):
         self.delete_all()
 
         dump.write_text(whole)
-        for text, note in (("a\t1\n", "only the first records"), ("b\t2", "has no end")):
-            cut.write_text(text)
-            self.must("load", cut)
-            self.assertIn(note, self.last.stderr)
-        self.must("dump", dump)
-        self.must("load", dump)
-        self.assertEqual(dump.read_text(), "a\t1\nb\t2\n")
+        cut.write_text("a\t1\n")
+        self.assert_refused("use --no-check; nothing was written", "load", cut)
+        self.must("load", cut, "--no-check")
+
+        # The sum shows that these quotes are not those of a spreadsheet.
+        self.must("put", "b", '"2"')
+        link = self.root / "latest"
+        link.symlink_to(dump.name)
+        self.must("dump", link)
+        self.delete_all()
+        self.must("load", link)
+        self.assertEqual([self.must("dump"), dump.read_text()], ['a\t1\nb\t"2"\n'] * 2)
 
     def test_the_files_of_a_single_region_reach_both_kinds_of_clusters(self):
         self.begin(stores=1)

@@ -32,7 +32,7 @@ class RawKeysTest(ClusterTest):
             shutil.rmtree(server.data, ignore_errors=True)
 
     def check_expiry(self):
-        self.must("raw", "put", "brief", "1", "--ttl", "1s", "--cf", "lock")
+        self.must("raw", "put", "brief", "1", "--ttl", "500ms", "--cf", "lock")
         self.wait_until(lambda: "brief" not in self.must("raw", "scan", "--records", "--limit", 0))
         self.assertEqual(self.ctl("raw", "get", "brief", "--cf", "lock").returncode, 1)
 
@@ -97,7 +97,7 @@ class RawKeysTest(ClusterTest):
         self.scheduler.flags += ["--scheduler.merge-delay", "1s"]
         self.scheduler.start()
         self.wait_until(lambda: len(self.objects("region", "list")) == 1)
-        self.wait_for_highest_level()
+        self.insist("doctor")
         self.stores[0].lose()
         self.assertEqual(self.dumps(), before)
 

@@ -260,8 +260,8 @@ def load_command(programs: Path, network: Network, options: Options) -> list[str
         "--workers": WORKERS,
         "--rate": options.rate,
         "--value-bytes": VALUE_BYTES_MAX,
-        "--deadline": DEADLINE_SECONDS,
-        "--rest": REST_SECONDS,
+        "--deadline": f"{DEADLINE_SECONDS}s",
+        "--rest": f"{REST_SECONDS}s",
         "--seed": options.seed,
     }
     if options.is_serializable:

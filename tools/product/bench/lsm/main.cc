@@ -5,7 +5,9 @@
 // engine. These processes print their results as lines "WORKLOAD<tab>MEASURE<tab>VALUE".
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <cerrno>
 #include <cstdio>
+#include <fstream>
 #include <optional>
 #include <set>
 
@@ -174,7 +176,9 @@ absl::Status Main(const std::vector<std::string>& command, const Options& option
   std::fputs(comparison.ToTable().c_str(), stdout);
   std::fputs(comparison.ToTargets().c_str(), stdout);
   if (options.json_file.empty()) return absl::OkStatus();
-  return WriteFileAtomically(PosixFileSystem(), options.json_file, comparison.ToJson());
+  std::ofstream file(options.json_file);
+  return file << comparison.ToJson() << std::flush ? absl::OkStatus()
+                                                   : ErrnoStatus("write", options.json_file, errno);
 }
 
 }  // namespace

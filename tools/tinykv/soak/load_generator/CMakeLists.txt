@@ -36,4 +36,4 @@ tinykv_test(bank_test
   RUNS stage4-server tinyscheduler-server
   LABELS server)
 
-tinykv_program(tinykv-soak-load SOURCES main.cc DEPENDS soak_parts)
+tinykv_program(tinykv-soak-load SOURCES main.cc DEPENDS common_config soak_parts)

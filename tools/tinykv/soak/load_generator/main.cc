@@ -20,6 +20,7 @@
 #include "common/base/mutex.h"
 #include "common/base/status.h"
 #include "common/base/version.h"
+#include "common/config/config.h"
 #include "tools/tinykv/soak/load_generator/bank_load.h"
 #include "tools/tinykv/soak/load_generator/soak_load.h"
 
@@ -106,8 +107,8 @@ int Main(int argc, char** argv) {
   app.set_version_flag("--version", VersionLine(app.get_name()));
   SoakLoadOptions options;
   bool has_transactions = false;
-  double deadline_seconds = 10;
-  double rest_seconds = 60;
+  std::string deadline = "10s";
+  std::string rest = "1m";
   std::string history_path;
   app.add_option("--address", options.addresses, "all stores, separated by commas")->required();
   app.add_option("--schedulers", options.schedulers, "all schedulers, separated by commas");
@@ -128,20 +129,21 @@ int Main(int argc, char** argv) {
   app.add_option("--value-bytes", options.value_bytes_max, "bytes of the largest value")
       ->check(CLI::Range(100, 1 << 20))
       ->capture_default_str();
-  app.add_option("--deadline", deadline_seconds, "seconds after which a call gives up")
-      ->check(CLI::Range(0.1, 3600.0))
+  const auto check_time = [](const std::string& text) {
+    return std::string(ParseDuration(text).status().message());
+  };
+  app.add_option("--deadline", deadline, "time after which a call gives up")
+      ->check(check_time)
       ->capture_default_str();
-  app.add_option("--rest", rest_seconds,
-                 "seconds without writes to a key after a call without an answer")
-      ->check(CLI::Range(0.0, 3600.0))
+  app.add_option("--rest", rest, "time without writes to a key after a call without an answer")
+      ->check(check_time)
       ->capture_default_str();
   app.add_option("--seed", options.seed, "determines keys, values and pauses")
       ->capture_default_str();
   app.add_option("--history", history_path, "write a history in Jepsen's format to this file");
   CLI11_PARSE(app, argc, argv);
-  using Seconds = std::chrono::duration<double>;
-  options.deadline = std::chrono::duration_cast<Duration>(Seconds(deadline_seconds));
-  options.rest = std::chrono::duration_cast<Duration>(Seconds(rest_seconds));
+  options.deadline = ParseDuration(deadline).value();
+  options.rest = ParseDuration(rest).value();
   if (history_path.empty()) return Run(options, has_transactions);
   return RunWithHistory(options, has_transactions, history_path);
 }
