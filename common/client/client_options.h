@@ -16,11 +16,16 @@
 
 namespace tinykv {
 
+// Returns another number in each call and in each process.
+uint64_t RandomSeed();
+
+class ClusterBinding;
+
 struct ClientOptions {
   // The address is HOST:PORT, with brackets around an IPv6 address. For a cluster, separate the
   // addresses of its stores with commas. One address is enough while that store runs, because it
-  // names the others.
-  std::string address = "127.0.0.1:20160";
+  // names the others. The default finds a store or a scheduler on its default port.
+  std::string address = "127.0.0.1:20160,127.0.0.1:2379";
 
   // A cluster with TLS or with users needs credentials. Credentials::Load() creates them.
   std::shared_ptr<const Credentials> credentials = {};
@@ -41,9 +46,8 @@ struct ClientOptions {
   // that clients that failed together do not retry together.
   Duration backoff_min = std::chrono::milliseconds(10);
   Duration backoff_max = std::chrono::seconds(1);
-  // The seed determines these random pauses. Clients that run in parallel should have different
-  // seeds.
-  uint64_t seed = 0;
+  // The seed determines these random pauses. A simulation sets it.
+  uint64_t seed = RandomSeed();
 
   // This limits the size of a request or response. The default is the same as in the server.
   uint64_t message_bytes_max = 16 << 20;
@@ -78,6 +82,9 @@ struct ClientOptions {
   // If this is true, `address` may also name schedulers, which the client then asks for the stores.
   // A hand-out lacks this feature.
   bool accepts_scheduler = true;
+
+  // The library uses this to keep the parts of one client in one cluster. Leave it null.
+  std::shared_ptr<ClusterBinding> cluster = nullptr;
 };
 
 }  // namespace tinykv

@@ -1,11 +1,14 @@
 #include "common/client/retry_schedule.h"
 
 #include <algorithm>
+#include <random>
 
 #include "common/base/check.h"
 #include "common/storage/region_error.h"
 
 namespace tinykv {
+
+uint64_t RandomSeed() { return std::random_device()(); }
 
 Duration EndOfCall(const ClientOptions& options, Duration now, std::optional<Duration> until) {
   const TimeLimit* const limit = options.time_limit;

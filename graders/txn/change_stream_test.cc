@@ -71,8 +71,9 @@ class WatchedWorld {
   Database& NewDatabase(const TxnFaults& faults) {
     links_.emplace_back(*server_, store_.executor(), store_.clock(), faults, TxnWorkloadBounds(),
                         random_.Fork());
-    return databases_.emplace_back(links_.back(), store_.clock(), store_.executor(),
-                                   TransactionOptions{.seed = random_.Next()});
+    return databases_.emplace_back(
+        links_.back(), store_.clock(), store_.executor(),
+        TransactionOptions{.seed = random_.Next(), .isolation = IsolationLevel::kSnapshot});
   }
 
   asio::awaitable<bool> Write(TxnWorkload workload, Database& database, Random random) {
@@ -158,7 +159,7 @@ class CalmChanges : public testing::Test {
   ModelStorage storage_{executor_};
   SimTxnServer server_{storage_, executor_, clock_, {}, Random(1)};
   SimTxnLink link_{server_, executor_, clock_, {}, TxnWorkloadBounds(), Random(1)};
-  Database database_{link_, clock_, executor_, {}};
+  Database database_{link_, clock_, executor_, {.seed = 0, .isolation = IsolationLevel::kSnapshot}};
 };
 
 TEST_F(CalmChanges, ComeInPagesAndThenWithoutReadingTheWholeRange) {

@@ -38,7 +38,8 @@ Timing DrawTiming(uint64_t seed) {
   const auto draw = [&](const Values& values) {
     return static_cast<int64_t>(Draw(random, values));
   };
-  TransactionOptions options = {.seed = seed};
+  TransactionOptions options = {
+      .deadline = kUsualTxnDeadline, .seed = seed, .isolation = IsolationLevel::kSnapshot};
   if (!random.OneIn(4)) {
     options.lock_ttl =
         std::chrono::milliseconds(draw({.low = 200, .high = 100'000, .usual = 5000, .rare = 2}));

@@ -25,7 +25,7 @@ TEST(CommitterTest, SendsHeartbeatsWhileAOnePhaseCommitIsUnanswered) {
   sim::SimClock clock;
   sim::SimExecutor executor(clock, Random(1));
   ScriptedCluster cluster(executor, Random(2));
-  const TransactionOptions options;
+  const TransactionOptions options = {.seed = 0, .isolation = IsolationLevel::kSnapshot};
   cluster.SetDelay([&](const TxnRequest& request) -> Duration {
     const bool is_prewrite = std::holds_alternative<kvrpcpb::PrewriteRequest>(request);
     return is_prewrite ? options.lock_ttl * 2 : Duration::zero();

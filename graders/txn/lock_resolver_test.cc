@@ -111,7 +111,7 @@ class LockedRegion final : public Cluster {
 
 TEST_F(LockResolverTest, NeedsFewRequestsForAScanThatMeetsManyLocks) {
   LockedRegion region;
-  Database database(region, clock_, executor_, {});
+  Database database(region, clock_, executor_, {.seed = 0, .isolation = IsolationLevel::kSnapshot});
   const Snapshot snapshot = database.ReadAt(30);
   const auto pairs = sim::Spawn(executor_, snapshot.Scan("", "", LockedRegion::kKeys));
   while (executor_.RunOne()) {

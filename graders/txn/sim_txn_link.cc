@@ -47,13 +47,14 @@ TxnFaults DrawTxnFaults(Random& random) {
 
 TransactionOptions DrawTxnOptions(uint64_t seed) {
   Random random(~seed);
-  if (random.OneIn(2)) return {.seed = seed};
+  if (random.OneIn(2)) return {.seed = seed, .isolation = IsolationLevel::kSnapshot};
   const auto draw = [&](const Values& values) { return milliseconds(Draw(random, values)); };
   return {.lock_ttl = draw({.low = 500, .high = 5000, .usual = 3000}),
           .lock_wait_max = draw({.high = 1000, .usual = 40}),
           .backoff_min = draw({.low = 1, .high = 50, .usual = 4}),
           .backoff_max = draw({.low = 50, .high = 500, .usual = 200}),
-          .seed = seed};
+          .seed = seed,
+          .isolation = IsolationLevel::kSnapshot};
 }
 
 SimTxnLink::SimTxnLink(TxnStores& stores, Executor& executor, const Clock& clock,

@@ -70,8 +70,9 @@ TEST(TxnClients, GiveUpSoonIfTheyWaitForEachOther) {
   for (uint64_t client = 1; client <= 3; ++client) {
     links.push_back(std::make_unique<SimTxnLink>(server, store.executor(), store.clock(), slow,
                                                  TxnWorkloadBounds(), Random(client)));
-    databases.push_back(std::make_unique<Database>(*links.back(), store.clock(), store.executor(),
-                                                   TransactionOptions{.seed = client}));
+    databases.push_back(std::make_unique<Database>(
+        *links.back(), store.clock(), store.executor(),
+        TransactionOptions{.seed = client, .isolation = IsolationLevel::kSnapshot}));
     sim::Spawn(store.executor(), run(*databases.back()));
   }
   while (store.RunOne()) {
@@ -86,7 +87,8 @@ TEST(TxnClients, CollectGarbageWhateverLocksAreLeft) {
   ASSERT_TRUE(store.Start().ok());
   SimTxnServer server(store.storage(), store.executor(), store.clock(), {}, Random(1));
   SimTxnLink link(server, store.executor(), store.clock(), {}, TxnWorkloadBounds(), Random(1));
-  Database database(link, store.clock(), store.executor(), {});
+  Database database(link, store.clock(), store.executor(),
+                    {.seed = 0, .isolation = IsolationLevel::kSnapshot});
   const std::string key = "b";
   for (const auto& [primary, ttl] : {std::pair("a", uint64_t{0}), std::pair("b", ~uint64_t{0})}) {
     kvrpcpb::PrewriteRequest request;

@@ -19,6 +19,7 @@
 #include "absl/strings/str_replace.h"
 #include "common/base/status.h"
 #include "common/base/version.h"
+#include "common/client/cluster_binding.h"
 #include "common/client/raw_client.h"
 #include "common/env/clock.h"
 #include "common/env/file_system.h"

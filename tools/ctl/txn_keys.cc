@@ -131,14 +131,17 @@ class TxnKeys final : public KeyAccess {
 
 absl::StatusOr<std::unique_ptr<KeyAccess>> OpenTransactions(Session& session,
                                                             const Arguments& arguments) {
-  if (session.database != nullptr && !arguments.is_serializable) {
+  if (session.database != nullptr && !arguments.is_serializable.has_value()) {
     return std::make_unique<TxnKeys>(session.database, session, arguments);
   }
   TransactionOptions options = {.deadline = session.options.deadline, .seed = session.options.seed};
-  if (arguments.is_serializable) options.isolation = IsolationLevel::kSerializable;
+  if (arguments.is_serializable.has_value()) {
+    options.isolation =
+        *arguments.is_serializable ? IsolationLevel::kSerializable : IsolationLevel::kSnapshot;
+  }
   TKV_ASSIGN_OR_RETURN(std::shared_ptr<Database> database,
                        Database::Open(session.options, options));
-  if (!arguments.is_serializable) session.database = database;
+  if (!arguments.is_serializable.has_value()) session.database = database;
   return std::make_unique<TxnKeys>(std::move(database), session, arguments);
 }
 

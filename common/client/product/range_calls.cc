@@ -43,7 +43,10 @@ asio::awaitable<absl::StatusOr<std::string>> CallFirstRegion(Services& shared,
     auto response = co_await operation.SendRanges(request, schedule.end());
     absl::Status result = response.status();
     if (absl::IsUnimplemented(result)) {
-      co_return Annotate(result, "the store is too old for serializable transactions");
+      co_return Annotate(result,
+                         "the store has no serializable transactions, as in a student's cluster; "
+                         "choose snapshot isolation with IsolationLevel::kSnapshot in "
+                         "TransactionOptions::isolation, or tinykv-ctl txn --isolation snapshot");
     }
     if (response.ok()) {
       if (!response->has_error()) co_return response->resume_key();

@@ -14,6 +14,7 @@ tinykv_library(common_txn
     resolve.cc
     retries.cc
     run.cc
+    run_scope.cc
     services.cc
     snapshot.cc
     timed_operation.cc

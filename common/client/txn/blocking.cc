@@ -3,8 +3,10 @@
 #include <exception>
 #include <memory>
 
+#include "absl/cleanup/cleanup.h"
 #include "common/base/mutex.h"
 #include "common/base/status.h"
+#include "common/client/txn/run_scope.h"
 #include "common/env/burst.h"
 #include "common/env/coroutine.h"
 #include "common/env/executor.h"
@@ -12,6 +14,8 @@
 
 namespace tinykv::blocking {
 namespace {
+
+thread_local RunScope* run_of_thread = nullptr;  // the innermost one
 
 // CallingThread runs one task after the other on the thread that waits for them.
 class CallingThread {
@@ -45,14 +49,24 @@ class CallingThread {
 absl::StatusOr<uint64_t> RunOnThisThread(Database& database, std::optional<IsolationLevel> level,
                                          absl::FunctionRef<absl::Status(Transaction& txn)> body) {
   Burst::End();
+  RunScope* const outer = run_of_thread;
+  RunScope scope(outer);
+  run_of_thread = &scope;
+  const absl::Cleanup leave = [outer] { run_of_thread = outer; };
+  bool changes_keys = false;
+  const auto attempt = [&](tinykv::Transaction& txn) -> absl::Status {
+    scope.BeginAttempt(txn);
+    changes_keys = false;
+    Transaction blocking_txn(txn);
+    TKV_RETURN_IF_ERROR(body(blocking_txn));
+    changes_keys = ChangesKeys(txn);
+    return outer != nullptr ? outer->AdmitCommit(txn) : absl::OkStatus();
+  };
   // This is shared, because the last Post() may return after this function.
   const auto thread = std::make_shared<CallingThread>();
   const auto body_on_thread = [&](tinykv::Transaction& txn) -> asio::awaitable<absl::Status> {
     co_return co_await AwaitCallback<absl::Status>([&](auto done) {
-      thread->Post([&body, &txn, done = std::move(done)]() mutable {
-        Transaction blocking_txn(txn);
-        done(body(blocking_txn));
-      });
+      thread->Post([&attempt, &txn, done = std::move(done)]() mutable { done(attempt(txn)); });
     });
   };
   std::optional<absl::StatusOr<uint64_t>> result;
@@ -67,6 +81,7 @@ absl::StatusOr<uint64_t> RunOnThisThread(Database& database, std::optional<Isola
                  });
   while (!result) thread->RunNext();
   if (error != nullptr) std::rethrow_exception(error);
+  if (outer != nullptr && changes_keys) outer->NoteCommit(result->status());
   return *std::move(result);
 }
 
@@ -116,6 +131,7 @@ absl::StatusOr<Snapshot> Read(Database& database) {
 }
 
 absl::StatusOr<std::optional<std::string>> Get(Database& database, std::string key) {
+  if (run_of_thread != nullptr) run_of_thread->NoteRead(key, key + '\0');
   return WaitFor(InlineExecutor(), database.Get(std::move(key)));
 }
 

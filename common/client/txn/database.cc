@@ -7,6 +7,7 @@
 #include "common/client/txn/collect_garbage.h"
 #include "common/client/txn/grpc_cluster.h"
 #include "common/client/txn/retries.h"
+#include "common/client/txn/run_scope.h"
 #include "common/client/txn/timed_operation.h"
 
 #ifdef TINYKV_PRODUCT
@@ -27,6 +28,14 @@ asio::awaitable<absl::Status> ResolveInTime(Services& services, kvrpcpb::LockInf
 }
 
 }  // namespace
+
+IsolationLevel DefaultIsolation() {
+#ifdef TINYKV_PRODUCT
+  return IsolationLevel::kSerializable;
+#else
+  return IsolationLevel::kSnapshot;
+#endif
+}
 
 struct Database::Owned {
   std::unique_ptr<Executor> executor;  // null if the options provide one
@@ -49,8 +58,8 @@ absl::StatusOr<std::unique_ptr<Database>> Database::Open(const ClientOptions& cl
       new Owned{std::move(executor), std::move(cluster), *used.clock, *used.executor});
   // A program that has only raised the deadline of its calls expects them to take that long.
   TransactionOptions limits = options;
-  if (limits.deadline == TransactionOptions().deadline) {
-    limits.deadline = std::max(limits.deadline, client.deadline);
+  if (limits.deadline == Duration::zero()) {
+    limits.deadline = std::max(kUsualTxnDeadline, client.deadline);
   }
   return std::unique_ptr<Database>(new Database(std::move(owned), limits));  // private constructor
 }
@@ -73,6 +82,8 @@ asio::awaitable<absl::StatusOr<Snapshot>> Database::Read() {
 }
 
 asio::awaitable<absl::StatusOr<std::optional<std::string>>> Database::Get(std::string key) {
+  const void* const coroutine = co_await CallingCoroutine();
+  if (RunScope* const scope = services_.scopes->Find(coroutine)) scope->NoteRead(key, key + '\0');
   const Snapshot newest = ReadAt(Snapshot::kNewestTimestamp);
   co_return co_await newest.Get(std::move(key));
 }
@@ -119,6 +130,8 @@ asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::BeginAtt
       retries.is_first_attempt() ? BeginWith(level) : BeginReserved(level, retries.reservation());
   TKV_CO_ASSIGN_OR_RETURN(auto txn, co_await std::move(begin));
   txn->is_repeatable_ = true;
+  const void* const coroutine = co_await CallingCoroutine();
+  retries.EnterScope(coroutine, *txn);
   co_return txn;
 }
 
@@ -141,10 +154,7 @@ asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& tx
   if (!turn.ok() && txn.locks() == nullptr) co_return turn;
   if (txn.locks() == nullptr && retries.WantsTurn()) co_await retries.TakeTurn();
   const Duration began = services_.clock.Now();
-  auto commit = txn.writes()->empty() || txn.locks() != nullptr
-                    ? Commit(txn)
-                    : CommitUntil(services_, txn, retries.EndOfCommit());
-  absl::StatusOr<uint64_t> result = co_await std::move(commit);
+  absl::StatusOr<uint64_t> result = co_await CommitInRunScope(txn, retries.EndOfCommit());
   const bool has_failed_early =
       txn.locks() != nullptr && txn.locks()->is_aborted() && !IsDeadlock(result.status());
   const bool may_starve =
@@ -172,13 +182,24 @@ absl::Status Database::OwnError(absl::Status result, const Transaction& txn) {
 }
 
 asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& txn) {
+  co_return co_await CommitInRunScope(txn, services_.EndFromNow());
+}
+
+asio::awaitable<absl::StatusOr<uint64_t>> Database::CommitInRunScope(const Transaction& txn,
+                                                                     Duration end) {
+  const void* const coroutine = co_await CallingCoroutine();
+  RunScope* scope = services_.scopes->Find(coroutine);
+  if (scope != nullptr && scope->txn() == &txn) scope = scope->outer();
+  if (scope != nullptr) TKV_CO_RETURN_IF_ERROR(scope->AdmitCommit(txn));
   if (txn.writes()->empty()) co_return txn.timestamp();
-  if (txn.locks() != nullptr) co_return co_await txn.locks()->Commit();
+  const bool has_locks = txn.locks() != nullptr;
   // The stores would take these writes for a repetition of the committed ones.
-  if (txn.has_late_writes_)
+  if (!has_locks && txn.has_late_writes_)
     co_return FailedPrecondition("the transaction has ended before its last writes");
-  absl::StatusOr<uint64_t> result = co_await CommitUntil(services_, txn, services_.EndFromNow());
+  auto commit = has_locks ? txn.locks()->Commit() : CommitUntil(services_, txn, end);
+  absl::StatusOr<uint64_t> result = co_await std::move(commit);
   if (result.ok()) txn.is_committed_ = true;
+  if (scope != nullptr && ChangesKeys(txn)) scope->NoteCommit(result.status());
   co_return result;
 }
 

@@ -8,11 +8,12 @@
 //         co_return absl::OkStatus();
 //       });
 //
-// Transactions have snapshot isolation: each one reads a snapshot from its beginning, and of two
-// transactions that write the same key at the same time, only one is committed. But if each of two
-// transactions reads a key that the other one writes, both may be committed (write skew).
-// IsolationLevel::kSerializable prevents this. If many transactions need the same keys,
-// Transaction::GetForUpdate() lets them wait for each other instead of failing.
+// Each transaction reads a snapshot from its beginning, and of two transactions that write the same
+// key at the same time, only one is committed. This is snapshot isolation, which the course builds.
+// If each of two transactions reads a key that the other one writes, it may commit both (write
+// skew). IsolationLevel::kSerializable prevents this, and is the default except in a hand-out. If
+// many transactions need the same keys, Transaction::GetForUpdate() lets them wait for each other
+// instead of failing.
 //
 // A transaction that begins after another one has ended sees its writes, also if they belong to
 // different clients.
@@ -73,17 +74,19 @@ class Database {
   // `body` again with a new snapshot. So `body` must have no other effects than its writes. Returns
   // the commit timestamp, or that of the snapshot if there are no writes.
   // Errors: all errors of `body`, which has then written nothing; kAborted if there were conflicts
-  // until the deadline; those of snapshots. After an error, nothing was written, unless
+  // until the deadline; those of snapshots; kUnimplemented if a store lacks the isolation level;
+  // kFailedPrecondition if the body of another Run() calls this one, and has already committed a
+  // transaction in an earlier attempt. After an error, nothing was written, unless
   // MayHaveCommitted() is true.
   asio::awaitable<absl::StatusOr<uint64_t>> Run(Body body);
   // Does the same at another level than that of the options.
-  // Additional error: kUnimplemented if a store is too old for this level.
   asio::awaitable<absl::StatusOr<uint64_t>> RunWith(IsolationLevel level, Body body);
 
   // Returns a snapshot of the current data.
   asio::awaitable<absl::StatusOr<Snapshot>> Read();
 
   // Returns what a Get() of a new snapshot would return, but usually needs only one round trip.
+  // In the body of a serializable transaction, the key counts as read by that transaction.
   // Errors: those of snapshots.
   asio::awaitable<absl::StatusOr<std::optional<std::string>>> Get(std::string key);
 
@@ -134,6 +137,8 @@ class Database {
   // Does the same for a transaction that may be repeated. It lets others go first that have already
   // failed because of a conflict at the same key.
   asio::awaitable<absl::StatusOr<uint64_t>> Commit(const Transaction& txn, Retries& retries);
+  // Implements both forms of Commit(). The exercise does not need this.
+  asio::awaitable<absl::StatusOr<uint64_t>> CommitInRunScope(const Transaction& txn, Duration end);
   // Does what Begin() does, but keeps the transaction from starving. The course has no
   // reservations, so the exercise does not need this.
   asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> BeginAttemptOf(Retries& retries);

@@ -99,6 +99,11 @@ void Retries::NoteConflict(const Transaction& txn, Duration commit_began) {
   reservation_->NoteConflict(txn, commit_began);
 }
 
+void Retries::EnterScope(const void* coroutine, const Transaction& txn) {
+  if (entry_ == nullptr) entry_ = std::make_unique<RunScopes::Entry>(services_.scopes, coroutine);
+  entry_->scope().BeginAttempt(txn);
+}
+
 bool Retries::HasTurnFor(const std::string& key) const {
   if (!turn_) return false;
   return key.empty() || std::binary_search(turn_->keys().begin(), turn_->keys().end(), key);

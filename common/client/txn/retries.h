@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "common/client/retry_schedule.h"
 #include "common/client/txn/cluster.h"
+#include "common/client/txn/run_scope.h"
 #include "common/client/txn/services.h"
 #include "common/client/txn/turns.h"
 #include "common/client/txn/write_buffer.h"
@@ -49,6 +50,9 @@ class Retries {
     return reservation_ != nullptr && reservation_->is_needed() ? reservation_.get() : nullptr;
   }
 
+  // Database::BeginAttemptOf() calls this; see RunScope. `coroutine` is the CallingCoroutine().
+  void EnterScope(const void* coroutine, const Transaction& txn);
+
   bool is_first_attempt() const { return schedule_.attempts() == 0; }
   // The library never calls this method. It remains from version 1.0.0.
   void NoteEarlyStart() {}
@@ -66,6 +70,7 @@ class Retries {
   std::optional<Turns::Turn> turn_;                // for the keys of an earlier attempt
   std::unique_ptr<RangeReservation> reservation_;  // null before NoteConflict()
   Duration commit_time_ = {};
+  std::unique_ptr<RunScopes::Entry> entry_;  // null before EnterScope()
 };
 
 }  // namespace tinykv

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/client/txn/run_scope.h"
 #include "common/client/txn/txn_status.h"
 #include "common/env/coroutine.h"
 #include "common/storage/region_error.h"
@@ -17,6 +18,11 @@ namespace {
 // A call to an overloaded store may take 5 s. If it gets no answer, a commit needs time to ask for
 // its outcome.
 constexpr Duration kOverloadedCallMin = std::chrono::seconds(7);
+
+TransactionOptions WithTxnDeadline(TransactionOptions options) {
+  if (options.deadline == Duration::zero()) options.deadline = kUsualTxnDeadline;
+  return options;
+}
 
 }  // namespace
 
@@ -31,6 +37,7 @@ struct Services::Shared {
         background(std::in_place, services.executor) {}
 
   Turns turns;
+  const std::shared_ptr<RunScopes> scopes = std::make_shared<RunScopes>();
   const std::unique_ptr<ClientLocking> locking;
   std::atomic<uint64_t> schedules = 0;
   std::optional<Background> background;
@@ -41,10 +48,11 @@ Services::Services(Cluster& cluster_used, const Clock& clock_used, Executor& exe
     : cluster(cluster_used),
       clock(clock_used),
       executor(executor_used),
-      options(options_used),
+      options(WithTxnDeadline(options_used)),
       resolver(cluster_used),
       owned_(std::make_unique<Shared>(*this)),
       turns(owned_->turns),
+      scopes(owned_->scopes),
       schedules(owned_->schedules),
       background(*owned_->background),
       locking(owned_->locking.get()) {}
@@ -57,6 +65,7 @@ Services::Services(Services& shared, Cluster& cluster_used, const std::atomic<Du
       resolver(cluster_used, shared.resolver),
       end_(end),
       turns(shared.turns),
+      scopes(shared.scopes),
       schedules(shared.schedules),
       background(shared.background),
       locking(shared.locking) {}
@@ -71,6 +80,7 @@ ClientOptions Services::Limits() const {
           .attempts_max = std::numeric_limits<int>::max(),
           .backoff_min = options.backoff_min,
           .backoff_max = options.backoff_max,
+          .seed = options.seed,
           .time_limit = cluster.time_limit()};
 }
 

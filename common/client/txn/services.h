@@ -22,6 +22,8 @@
 
 namespace tinykv {
 
+class RunScopes;
+
 struct Services {
   // `cluster_used`, `clock_used` and `executor_used` must outlive the services. The executor runs
   // timers and background work.
@@ -69,6 +71,7 @@ struct Services {
 
  public:
   Turns& turns;
+  const std::shared_ptr<RunScopes>& scopes;
   std::atomic<uint64_t>& schedules;  // the number of schedules so far
   Background& background;
   ClientLocking* const locking;  // may be null

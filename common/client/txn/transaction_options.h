@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 
+#include "common/client/client_options.h"
 #include "common/env/clock.h"
 
 namespace tinykv {
@@ -14,11 +15,17 @@ enum class IsolationLevel {
   kSerializable,  // also those of the keys and ranges that it has read; hand-outs lack this level
 };
 
+// Returns kSerializable, or kSnapshot in a hand-out.
+IsolationLevel DefaultIsolation();
+
+inline constexpr Duration kUsualTxnDeadline = std::chrono::seconds(20);
+
 struct TransactionOptions {
   // A read, a commit with its clean-up, and the attempts of Database::Run() give up after this
   // time, and return at most half a second later. The time begins again with each page of a scan,
-  // and with each part of a commit that a store has accepted.
-  Duration deadline = std::chrono::seconds(20);
+  // and with each part of a commit that a store has accepted. Zero stands for
+  // kUsualTxnDeadline, or for ClientOptions::deadline if that is longer.
+  Duration deadline = std::chrono::seconds(0);
 
   // If a client dies while it commits, others may remove its locks after this time. Until then,
   // they wait at these locks.
@@ -32,8 +39,8 @@ struct TransactionOptions {
   Duration backoff_min = std::chrono::milliseconds(2);
   Duration backoff_max = std::chrono::milliseconds(100);
 
-  // The seed determines the lengths of the pauses. Clients should have different seeds.
-  uint64_t seed = 0;
+  // The seed determines the lengths of the pauses. A simulation sets it.
+  uint64_t seed = RandomSeed();
 
   // A commit may send this many bytes of keys and values to a region in one request, whatever its
   // usual limit is. Large loads set this.
@@ -51,7 +58,7 @@ struct TransactionOptions {
   bool async_commit = true;
 
   // Database::Run() and Database::Begin() use this level.
-  IsolationLevel isolation = IsolationLevel::kSnapshot;
+  IsolationLevel isolation = DefaultIsolation();
 
   // This option of version 1.0.0 has no effect: a transaction gets its timestamp before its body.
   bool early_start = true;

@@ -133,7 +133,9 @@ class Crowd {
         if (database == nullptr) {
           ClientOptions options = cluster_.OptionsOfClient();
           options.executor = timers.get();
-          database = Database::Open(options, {.seed = options.seed}).value();
+          database = Database::Open(options,
+                                    {.seed = options.seed, .isolation = IsolationLevel::kSnapshot})
+                         .value();
         }
         ++running_;
         StartCoroutine(InlineExecutor(), RunClient(*database, client), [&, client](const auto&) {
@@ -189,7 +191,9 @@ class Crowd {
 
   // If each client has its own connection, none is more modest than the others.
   void BeModest() {
-    const auto database = Database::Open(cluster_.OptionsOfClient()).value();
+    const auto database =
+        Database::Open(cluster_.OptionsOfClient(), {.isolation = IsolationLevel::kSnapshot})
+            .value();
     for (; is_overloaded_ && load_.connections <= kMachines; Thread::Sleep(milliseconds(200))) {
       const Duration began = cluster_.Now();
       const auto commit = blocking::Run(*database, [](blocking::Transaction& txn) {

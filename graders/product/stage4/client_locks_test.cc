@@ -53,6 +53,43 @@ TEST_F(ClientLocksTest, RunRepeatsABodyWithoutReadsIfItsKeyIsCommittedMeanwhile)
   }
 }
 
+TEST_F(ClientLocksTest, ARetryDoesNotRepeatTheNestedCommitOfACoroutine) {
+  const auto inner = [&](Transaction& txn) -> asio::awaitable<absl::Status> {
+    txn.Put("a", Concat(bodies_));
+    co_return absl::OkStatus();
+  };
+  const auto outer = [&](Transaction& txn) -> asio::awaitable<absl::Status> {
+    ++bodies_;
+    txn.Put("a", "outer");
+    co_return (co_await database_.Run(inner)).status();
+  };
+  EXPECT_TRUE(absl::IsFailedPrecondition(Await(database_.Run(outer)).status()));
+  EXPECT_EQ(Get("a"), "1");
+}
+
+TEST_F(ClientLocksTest, ASerializableCommitChecksTheOtherReadsOfItsCoroutine) {
+  Database database(store_, clock_, executor_, {.seed = 0});
+  const auto read = [](Transaction& txn) -> asio::awaitable<absl::Status> {
+    co_return (co_await txn.Get("b")).status();
+  };
+  const auto body = [&](Transaction& txn) -> asio::awaitable<absl::Status> {
+    ++bodies_;
+    TKV_CO_RETURN_IF_ERROR((co_await database.Get("a")).status());
+    TKV_CO_RETURN_IF_ERROR((co_await database.Run(read)).status());
+    txn.Put("result", "");
+    co_await SleepFor(executor_, milliseconds(100));
+    co_return absl::OkStatus();
+  };
+  for (const char* key : {"a", "b"}) {
+    bodies_ = 0;
+    const auto run = Start(database.Run(body));
+    Put(key, "changed");
+    EXPECT_EQ(Await(run).status(), absl::OkStatus());
+    EXPECT_EQ(bodies_, 2) << key;
+  }
+  executor_.RunFor(seconds(60));  // The background work must end before the database does.
+}
+
 TEST_F(ClientLocksTest, AnOptimisticWriterIsToldAboutTheLock) {
   const auto owner = Begin({"k"});
   const auto writer = Begin();
@@ -260,7 +297,7 @@ TEST_F(ClientLocksTest, ARequestForSeveralKeysIsPassedOnlyUntilItIsOld) {
 }
 
 TEST_F(ClientLocksTest, ReadersDoNotRollBackACommitThatWaitsBehindItsOwnPrewrites) {
-  Database other_client(store_, clock_, executor_, {});
+  Database other_client(store_, clock_, executor_, {.seed = 0});
   for (uint64_t seed = 0; seed < 10; ++seed) {
     Random random(seed);
     store_.prewrite_time = milliseconds(random.Between(100, 2000));
@@ -318,7 +355,7 @@ TEST_F(ClientLocksTest, UnansweredHeartbeatsDoNotKeepACommitAlive) {
 }
 
 TEST_F(ClientLocksTest, HeartbeatsBeginAfterThePrewriteIsSentAndBeforeItsLockExpires) {
-  Database hasty(store_, clock_, executor_, {.lock_ttl = milliseconds(400)});
+  Database hasty(store_, clock_, executor_, {.lock_ttl = milliseconds(400), .seed = 0});
   store_.time_in_client = milliseconds(4950);
   store_.prewrite_time = seconds(1);
   const auto txn = Await(hasty.Begin()).value();

@@ -67,10 +67,7 @@ class ReservationTest : public ClientLocksTest {
   }
 
   bool is_over_ = false;
-  Database office_{store_,
-                   clock_,
-                   executor_,
-                   {.deadline = seconds(60), .isolation = IsolationLevel::kSerializable}};
+  Database office_{store_, clock_, executor_, {.deadline = seconds(60), .seed = 0}};
 };
 
 TEST_F(ReservationTest, LetsAReportCommitThatFitsIntoIt) {

@@ -218,7 +218,8 @@ class ClientLocksTest : public testing::Test {
   sim::SimClock clock_;
   sim::SimExecutor executor_{clock_};
   OneStore store_{executor_, clock_};
-  Database database_{store_, clock_, executor_, {}};
+  Database database_{
+      store_, clock_, executor_, {.seed = 0, .isolation = IsolationLevel::kSnapshot}};
   const Duration began_ = clock_.Now();
   int bodies_ = 0;
 };

@@ -134,7 +134,9 @@ class Bank {
 };
 
 Result Grow(RealCluster& cluster, uint64_t seed) {
-  const auto database = Database::Open(cluster.options(seed), {.seed = seed}).value();
+  const auto database =
+      Database::Open(cluster.options(seed), {.seed = seed, .isolation = IsolationLevel::kSnapshot})
+          .value();
   const auto put = [&](const std::string& key, const std::string& value) {
     const auto body = [&](blocking::Transaction& txn) {
       txn.Put(key, value);

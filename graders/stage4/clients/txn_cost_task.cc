@@ -117,8 +117,9 @@ class Scene {
     for (const char* key : {"price", "shop"}) server_.regions().SplitOrMerge(EncodeBytes(key));
     for (int i = 0; i < kClients; ++i) {
       networks_.push_back(std::make_unique<Network>(server_, executor_, clock_, random_.Fork()));
-      databases_.push_back(std::make_unique<Database>(*networks_.back(), clock_, executor_,
-                                                      TransactionOptions{.seed = random_.Next()}));
+      databases_.push_back(std::make_unique<Database>(
+          *networks_.back(), clock_, executor_,
+          TransactionOptions{.seed = random_.Next(), .isolation = IsolationLevel::kSnapshot}));
     }
   }
 

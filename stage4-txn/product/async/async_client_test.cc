@@ -39,7 +39,10 @@ class AsyncClientTest : public AsyncTest {
     };
   }
 
-  const TransactionOptions options_ = {.deadline = std::chrono::seconds(1), .async_commit = true};
+  const TransactionOptions options_ = {.deadline = std::chrono::seconds(1),
+                                       .seed = 0,
+                                       .async_commit = true,
+                                       .isolation = IsolationLevel::kSnapshot};
   Database database_{*this, clock_, executor_, options_};
 };
 

@@ -49,7 +49,7 @@ class LibraryCalls : public testing::TestWithParam<bool> {
                 absl::OkStatus());
       ASSERT_EQ(response.finished_percentage(), 100U);
     }
-    database_ = Database::Open(options_, {.isolation = IsolationLevel::kSerializable}).value();
+    database_ = Database::Open(options_).value();
   }
 
   blocking::Transaction Begin(IsolationLevel level = IsolationLevel::kSerializable) {
@@ -153,6 +153,32 @@ TEST_P(LibraryCalls, AnErrorAfterAMixOfOldAndNewDataIsAConflict) {
   };
   EXPECT_TRUE(absl::IsNotFound(blocking::Run(*database_, body).status()));
   EXPECT_EQ(attempts, 2);
+}
+
+TEST_P(LibraryCalls, ARetryDoesNotRepeatANestedCommit) {
+  int attempts = 0;
+  const auto body = [&](blocking::Transaction& txn) {
+    txn.Put("a", "outer");
+    return Write("a", Concat(++attempts));
+  };
+  EXPECT_TRUE(absl::IsFailedPrecondition(blocking::Run(*database_, body).status()));
+  EXPECT_EQ(blocking::Get(*database_, "a").value(), "1");
+}
+
+TEST_P(LibraryCalls, TheDefaultLevelChecksTheLoneReadsOfABody) {
+  int attempts = 0;
+  const auto body = [&](blocking::Transaction& txn) -> absl::Status {
+    TKV_ASSIGN_OR_RETURN(const auto seen, blocking::Get(*database_, "a"));
+    txn.Put("y", seen.value_or("none"));
+    return ++attempts == 1 ? Write("a", "new") : absl::OkStatus();
+  };
+  EXPECT_EQ(blocking::Run(*database_, body).status(), absl::OkStatus());
+  EXPECT_EQ(blocking::Get(*database_, "y").value(), "new");
+}
+
+TEST(ClientOptions, HaveRandomSeeds) {
+  EXPECT_NE(ClientOptions().seed, ClientOptions().seed);
+  EXPECT_NE(TransactionOptions().seed, TransactionOptions().seed);
 }
 
 TEST_P(LibraryCalls, AWriteAfterTheCommitIsRefused) {

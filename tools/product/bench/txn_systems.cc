@@ -32,7 +32,8 @@ absl::StatusOr<TxnStores> OpenStores(const std::string& name, const TxnBenchOpti
   if (name == "raw") {
     TKV_ASSIGN_OR_RETURN(stores.connection, Connection::Open({.address = leader}));
   } else {
-    TKV_ASSIGN_OR_RETURN(stores.database, Database::Open({.address = leader}));
+    TKV_ASSIGN_OR_RETURN(stores.database, Database::Open({.address = leader},
+                                                         {.isolation = IsolationLevel::kSnapshot}));
   }
   return stores;
 }

@@ -23,7 +23,7 @@ class Counters final : public Workload {
   explicit Counters(Shift& shift) : cluster_(shift.cluster()), prefix_(shift.prefix()) {
     for (const int number : {1, 2, 3}) {
       shift.AddClient(Concat("counter-", number), [this]() -> Shift::Step {
-        TransactionOptions options;
+        TransactionOptions options = {.isolation = IsolationLevel::kSnapshot};
         if (plan_.Has(Feature::kSerializable) && random_.OneIn(3))
           options.isolation = IsolationLevel::kSerializable;
         return [this, database = OpenDatabase(cluster_, options)] { Step(*database); };

@@ -88,8 +88,11 @@ void StartLookups(Shift& shift);
 // Holds old versions, and tries to raise the safe point above them.
 void StartHolds(Shift& shift);
 
-// Returns a client of the library, with options that the seed has drawn.
-std::shared_ptr<Database> OpenDatabase(Cluster& cluster, TransactionOptions options = {});
+// Returns a client of the library, with options that the seed has drawn. Most clients use
+// snapshot isolation, because a plan may lack the serializable level.
+std::shared_ptr<Database> OpenDatabase(Cluster& cluster,
+                                       TransactionOptions options = {
+                                           .isolation = IsolationLevel::kSnapshot});
 
 // Returns a function for the calling client. It tries once to move the leader of a key's region.
 using MoveLeader = std::function<void(const std::string& key)>;

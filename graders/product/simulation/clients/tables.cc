@@ -58,7 +58,8 @@ class Tables final : public Workload {
   explicit Tables(Shift& shift) : cluster_(shift.cluster()), prefix_(shift.prefix() + "table/") {
     shift.AddClient("writer", [this]() -> Shift::Step {
       const uint64_t batch_bytes = plan_.Has(Feature::kIngestion) ? kBatchBytes : 0;
-      return [this, database = OpenDatabase(cluster_, {.batch_bytes = batch_bytes})] {
+      return [this, database = OpenDatabase(cluster_, {.batch_bytes = batch_bytes,
+                                                       .isolation = IsolationLevel::kSnapshot})] {
         Change(*database);
       };
     });

@@ -50,7 +50,9 @@ void Probes::Work(const std::string& key, size_t large_bytes) {
       options.on_attempt = [this](const std::string&, const absl::Status& status) {
         if (!status.ok()) cluster_.Log(Concat("an attempt has failed: ", MessageOf(status)));
       };
-      database = Database::Open(options, {.seed = options.seed}).value();
+      database =
+          Database::Open(options, {.seed = options.seed, .isolation = IsolationLevel::kSnapshot})
+              .value();
     }
     waiting_since_.try_emplace(key, cluster_.Now());
     uint64_t read = 0;

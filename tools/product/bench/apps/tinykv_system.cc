@@ -114,7 +114,8 @@ class TinyKvSystem final : public System {
 absl::StatusOr<std::unique_ptr<System>> OpenTinyKv(const Addresses& addresses) {
   std::string list;
   for (const std::string& address : addresses) list += Concat(list.empty() ? "" : ",", address);
-  TKV_ASSIGN_OR_RETURN(auto database, Database::Open({.address = list}));
+  TKV_ASSIGN_OR_RETURN(auto database,
+                       Database::Open({.address = list}, {.isolation = IsolationLevel::kSnapshot}));
   return std::make_unique<TinyKvSystem>(std::move(database));
 }
 

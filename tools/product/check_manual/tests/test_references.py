@@ -26,7 +26,9 @@ def as_documented(default: str) -> str:
         r"std::chrono::milliseconds\((\d+)\)": r"\1 ms",
         r"(\d+) << 20": r"\1 MiB",
         r"nullptr|\{\}": "none",
-        r'IsolationLevel::|"': "",
+        r"RandomSeed\(\)": "random",
+        r"DefaultIsolation\(\)": "kSerializable",
+        '"': "",
     }
     for pattern, form in forms.items():
         default = re.sub(pattern, form, default)

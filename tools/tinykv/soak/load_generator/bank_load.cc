@@ -50,7 +50,8 @@ absl::StatusOr<std::unique_ptr<BankLoad>> BankLoad::Make(const SoakLoadOptions& 
     if (!status.ok()) counters.FailedAttempt(status);
   };
   TransactionOptions transactions = {.deadline = options.deadline, .seed = options.seed};
-  if (options.is_serializable) transactions.isolation = IsolationLevel::kSerializable;
+  transactions.isolation =
+      options.is_serializable ? IsolationLevel::kSerializable : IsolationLevel::kSnapshot;
   TKV_ASSIGN_OR_RETURN(load->database_, Database::Open(client, transactions));
   load->bank_ = std::make_unique<Bank>(
       *load->database_, Bank::Options{.accounts = options.keys, .clerks = options.workers},

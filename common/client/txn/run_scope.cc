@@ -1,0 +1,98 @@
+#include "common/client/txn/run_scope.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/status.h"
+#include "common/client/txn/transaction.h"
+#include "common/client/txn/txn_status.h"
+
+#ifdef TINYKV_PRODUCT
+#include "common/client/product/serializable_commit.h"
+#endif
+
+namespace asio::detail {
+struct awaitable_thread_has_context_switched;
+}  // namespace asio::detail
+
+namespace tinykv {
+namespace {
+
+// Asio has no public variables that are local to a stack of coroutines. But it keeps a flag for
+// each stack, whose address identifies the stack.
+template <typename Flag>
+asio::awaitable<const void*> AddressOfFlag() {
+  if constexpr (requires { sizeof(Flag); }) {
+    const bool& flag = co_await Flag();
+    co_return &flag;
+  } else {
+    co_return nullptr;
+  }
+}
+
+}  // namespace
+
+void RunScope::BeginAttempt(const Transaction& txn) {
+  txn_ = &txn;
+  has_earlier_commit_ = has_commit_;
+}
+
+void RunScope::NoteRead(const std::string& start, const std::string& end) {
+  if (RecordedReads* const reads = txn_->reads()) reads->Add(start, end);
+  if (outer_ != nullptr) outer_->NoteRead(start, end);
+}
+
+absl::Status RunScope::AdmitCommit(const Transaction& other) {
+  if (!ChangesKeys(other)) {
+#ifdef TINYKV_PRODUCT
+    const RangeSet reads = KeysReadIn(other);
+    for (const auto& [start, end] : reads.ranges()) NoteRead(start, end);
+#endif
+    return absl::OkStatus();
+  }
+  if (has_earlier_commit_) {
+    return FailedPrecondition(
+        "the body of Run() has committed a nested transaction before its conflict, and this "
+        "attempt would commit one again; that first commit stays. Write through the body's own "
+        "transaction instead");
+  }
+  return outer_ != nullptr ? outer_->AdmitCommit(other) : absl::OkStatus();
+}
+
+void RunScope::NoteCommit(const absl::Status& result) {
+  if (result.ok() || MayHaveCommitted(result)) has_commit_ = true;
+  if (outer_ != nullptr) outer_->NoteCommit(result);
+}
+
+bool ChangesKeys(const Transaction& txn) {
+  return std::ranges::any_of(
+      *txn.writes(), [](const auto& write) { return write.second.op != kvrpcpb::Op::Lock; });
+}
+
+asio::awaitable<const void*> CallingCoroutine() {
+  return AddressOfFlag<asio::detail::awaitable_thread_has_context_switched>();
+}
+
+RunScopes::Entry::Entry(std::shared_ptr<RunScopes> scopes, const void* coroutine)
+    : scopes_(std::move(scopes)),
+      coroutine_(coroutine),
+      scope_(scopes_->Exchange(coroutine, &scope_)) {}
+
+RunScopes::Entry::~Entry() { scopes_->Exchange(coroutine_, scope_.outer()); }
+
+RunScope* RunScopes::Find(const void* coroutine) {
+  MutexLock lock(mutex_);
+  const auto found = innermost_.find(coroutine);
+  return found != innermost_.end() ? found->second : nullptr;
+}
+
+RunScope* RunScopes::Exchange(const void* coroutine, RunScope* scope) {
+  if (coroutine == nullptr) return nullptr;
+  MutexLock lock(mutex_);
+  const auto entry = innermost_.try_emplace(coroutine, nullptr).first;
+  RunScope* const former = std::exchange(entry->second, scope);
+  if (scope == nullptr) innermost_.erase(entry);
+  return former;
+}
+
+}  // namespace tinykv
