@@ -96,6 +96,22 @@ TEST_F(LeadershipTest, TimePassesAfterAClockWasCorrected) {
   EXPECT_EQ(Start(timestamps_.Take(1)).get().value().physical(), ahead_ms + 99'000);
 }
 
+// Otherwise the new leaders of regions would wait until the date has caught up.
+TEST_F(LeadershipTest, TimePassesWhileANewLeaderIsAheadOfTheDate) {
+  const auto now_ms = [this] {
+    EXPECT_TRUE(Start(leadership_->Renew()).get().ok());
+    return Start(timestamps_.Take(1)).get().value().physical();
+  };
+  leadership_->End();
+  leadership_ = *Begin().get();
+  const int64_t first_ms = now_ms();
+  ASSERT_EQ(first_ms, clock_.UnixMillis() + 3000);
+  clock_.Advance(milliseconds(400));
+  EXPECT_EQ(now_ms(), first_ms + 200);
+  clock_.Advance(milliseconds(6000));
+  EXPECT_EQ(now_ms(), clock_.UnixMillis());
+}
+
 TEST_F(LeadershipTest, ALateDateExpiresNoHoldWhileTimestampsWait) {
   leadership_->End();
   absl::Status check = Unavailable("the scheduler waits for its stores");

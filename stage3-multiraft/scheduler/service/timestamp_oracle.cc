@@ -1,11 +1,18 @@
 #include "stage3-multiraft/scheduler/service/timestamp_oracle.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/base/check.h"
 #include "common/base/status.h"
 
 namespace tinykv::scheduler {
+namespace {
+
+// Each new leader begins some seconds ahead of the date. A larger lead comes from a wrong clock.
+constexpr int64_t kUsualLeadMaxMs = 10'000;
+
+}  // namespace
 
 void TimestampOracle::Begin(raft::Term term, int64_t saved_ms) {
   MutexLock lock(mutex_);
@@ -30,8 +37,11 @@ std::optional<int64_t> TimestampOracle::NextBound() {
   MutexLock lock(mutex_);
   TKV_CHECK(window_.has_value());
   // No other call may keep the date. A request can arrive before the date has been checked.
-  if (const int64_t date_ms = date_.NowMillis(); date_ms > ContinuedMillis()) {
-    latest_ms_ = date_ms;
+  const int64_t date_ms = date_.NowMillis();
+  const int64_t continued_ms = ContinuedMillis();
+  const bool is_far_ahead = continued_ms - date_ms > kUsualLeadMaxMs;
+  if (std::exchange(is_far_ahead_, is_far_ahead) != is_far_ahead || date_ms > continued_ms) {
+    latest_ms_ = std::max(date_ms, continued_ms);
     latest_at_ = clock_.Now();
   }
   return window_->NextBound(SteadyMillis());
@@ -55,9 +65,9 @@ uint64_t TimestampOracle::taken() {
 
 asio::awaitable<absl::StatusOr<schedulerpb::Timestamp>> TimestampOracle::Take(uint32_t count) {
   TKV_CO_ASSIGN_OR_RETURN(const Taken taken, TakeFromWindow(count));
-  // Only the leader of this term gets a reader. Under a lease, this takes about a microsecond. The
-  // storage also accepts the next term if this member leads again, which does no harm: no other
-  // member can have led in between.
+  // Only the leader of this term gets a reader. Unless it is alone or trusts its lease, this takes
+  // a round of heartbeats. The storage also accepts the next term if this member leads again, which
+  // does no harm: no other member can have led in between.
   kvrpcpb::Context context;
   context.set_term(taken.term);
   const auto reader = co_await storage_.Reader(context);
@@ -76,17 +86,13 @@ absl::StatusOr<TimestampOracle::Taken> TimestampOracle::TakeFromWindow(uint32_t 
 }
 
 int64_t TimestampOracle::SteadyMillis() const {
-  // Each new leader begins some seconds ahead. It is better to wait for the date then.
-  constexpr int64_t kLeadMaxMs = 10'000;
-  const int64_t date_ms = date_.NowMillis();
-  const int64_t continued_ms = ContinuedMillis();
-  return continued_ms - date_ms > kLeadMaxMs ? continued_ms : date_ms;
+  return std::max(date_.NowMillis(), ContinuedMillis());
 }
 
 int64_t TimestampOracle::ContinuedMillis() const {
   const int64_t passed_ms = (clock_.Now() - latest_at_) / std::chrono::milliseconds(1);
-  // Run 1 % slow, so that the date catches up in the end.
-  return latest_ms_ + passed_ms - passed_ms / 100;
+  // Run slow, so that the date catches up. If that takes long, times to live must stay right.
+  return latest_ms_ + passed_ms - passed_ms / (is_far_ahead_ ? 100 : 2);
 }
 
 }  // namespace tinykv::scheduler

@@ -58,10 +58,10 @@ class TimestampOracle {
     raft::Term term;
   };
   absl::StatusOr<Taken> TakeFromWindow(uint32_t count);
-  // Returns the date. If timestamps are far ahead of it, because a clock was corrected, returns a
-  // time that continues them. They must not stand still, because locks would not expire.
+  // Returns the date. If timestamps are ahead of it, returns a time that continues them. They must
+  // not stand still, because locks would not expire, and new leaders of regions would wait.
   int64_t SteadyMillis() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Returns the latest date plus the time that has passed since.
+  // Returns the latest time plus a share of the time that has passed since.
   int64_t ContinuedMillis() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   Storage& storage_;
@@ -70,9 +70,10 @@ class TimestampOracle {
   Mutex mutex_;
   uint64_t taken_ ABSL_GUARDED_BY(mutex_) = 0;
   int64_t reached_ms_ ABSL_GUARDED_BY(mutex_) = 0;
-  // The latest date that NextBound() has seen, and when that was.
+  // The latest time that NextBound() has seen, and when that was.
   int64_t latest_ms_ ABSL_GUARDED_BY(mutex_) = 0;
   Duration latest_at_ ABSL_GUARDED_BY(mutex_){0};
+  bool is_far_ahead_ ABSL_GUARDED_BY(mutex_) = false;
   raft::Term term_ ABSL_GUARDED_BY(mutex_) = 0;
   std::optional<TimestampWindow> window_ ABSL_GUARDED_BY(mutex_);  // empty between two terms
 };
