@@ -49,6 +49,7 @@ tinykv_test(simulation_test
     operations.cc
     operator.cc
     overload.cc
+    pauses.cc
     plan.cc
     rolling_change.cc
     run.cc

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "graders/product/simulation/pauses.h"
 #include "graders/product/simulation/system/call.h"
 
 namespace tinykv::simulation {
@@ -108,7 +109,6 @@ Duration Faults::Disturb(Call& call) {
 }
 
 void Faults::Inject(Feature fault, Host& victim) {
-  sim::World& world = cluster_.world();
   if (fault == Feature::kPartition) return Partition(victim);
   if (fault == Feature::kLostStore) return LoseStore(victim);
   if (fault == Feature::kLostSchedulerDisk) return LoseSchedulerDisk(victim);
@@ -117,8 +117,9 @@ void Faults::Inject(Feature fault, Host& victim) {
   cluster_.Log(Concat(NameOf(fault), " of ", victim.name()));
   if (fault == Feature::kOrderlyStop) return StopInOrder(victim);
   if (fault == Feature::kPause) {
-    world.Pause(victim.node());
-    return Last(fault, &victim, [&] { world.Resume(victim.node()); });
+    const bool is_server = std::ranges::count(clients_, &victim) == 0;
+    const bool misses = is_server && !TrustsClock(cluster_, victim) && random_.OneIn(2);
+    return Last(fault, &victim, PauseMachine(cluster_, victim, misses));
   }
   if (fault == Feature::kSlowDisk) {
     victim.disk().sync_time = milliseconds(random_.Between(100, 2000));

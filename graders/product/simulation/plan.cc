@@ -57,7 +57,7 @@ void DrawFlags(Random& random, Plan& plan) {
   const auto set = [](std::vector<std::string>& flags, const char* name, const auto& value) {
     flags.push_back(Concat("--", name, '=', value));
   };
-  set(common, "raft.lease", random.OneIn(4) ? "false" : "true");
+  set(common, "raft.lease", random.OneIn(4) ? "true" : "false");
   set(common, "raft.log-entries-max", Draw(random, {.low = 5, .high = 500, .usual = 60}));
   set(common, "engine.memtable-bytes", plan.memtable_bytes);
   set(common, "engine.block-bytes", OneOf(random, {1, 4, 16}) * kKibibyte);

@@ -15,6 +15,7 @@
 #include "graders/product/simulation/mistakes/mistakes.h"
 #include "graders/product/simulation/operator.h"
 #include "graders/product/simulation/overload.h"
+#include "graders/product/simulation/pauses.h"
 #include "graders/product/simulation/rolling_change.h"
 #include "graders/product/simulation/slow_reports.h"
 
@@ -64,6 +65,12 @@ class Run {
     }
     if (plan_.Has(Feature::kPessimistic))
       Reach("lock several busy keys", [this] { return CheckLockOfBusyKeys(cluster_); });
+    if (plan_.Has(Feature::kPause)) {
+      CheckReadsAtPausedLeaders(cluster_);
+      Reach("get healthy after the pauses", [this] { return CheckHealth(cluster_); });
+    }
+    if (plan_.Has(Feature::kRawKeys))
+      Reach("refuse late raw puts", [this] { return CheckLateRawPuts(cluster_); });
     PlayEpisodes(cluster_);
   }
 

@@ -75,6 +75,10 @@ class Process {
   }
   Duration processor_time() const { return processor_time_; }
 
+  // Makes the clock miss a pause of this length, as that of a virtual machine can. The date misses
+  // it, too, until it is corrected a second later. REQUIRES: the pause ends now.
+  void MissPause(Duration length) { clock_.Miss(length); }
+
   // Does what SIGTERM does.
   void SendStopSignal() {
     has_stop_signal_ = true;
@@ -112,13 +116,23 @@ class Process {
    public:
     explicit OwnClock(const Parts& parts) : parts_(parts) {}
 
-    Duration Now() const override { return parts_.machine.clock().Now(); }
+    Duration Now() const override { return parts_.machine.clock().Now() - missed_; }
     int64_t UnixMillis() const override {
-      return parts_.machine.clock().UnixMillis() + parts_.date_error.count();
+      const Duration error = parts_.date_error - (Now() < corrected_at_ ? lag_ : Duration(0));
+      return parts_.machine.clock().UnixMillis() + error / std::chrono::milliseconds(1);
+    }
+
+    void Miss(Duration length) {
+      missed_ += length;
+      lag_ = length;
+      corrected_at_ = Now() + std::chrono::seconds(1);
     }
 
    private:
     const Parts& parts_;
+    Duration missed_ = {};
+    Duration lag_ = {};  // of the date, until corrected_at_
+    Duration corrected_at_ = {};
   };
 
   static constexpr int kGrpcThreads = 4;
