@@ -102,7 +102,7 @@ tinykv_library(stage4_verified SOURCES server/verified_calls.cc DEPENDS common_t
 tinykv_library(stage4_program
   SOURCES server/call_table.cc server/garbage_collector.cc server/stage4_program.cc server/storage_chain.cc
   DEPENDS stage4_verified stage4_coprocessor stage4_tikv stage3_tikv stage3_scheduler_program
-  WITH_PRODUCT stage4_async stage4_locking stage4_scale stage4_raw stage4_serializable)
+  WITH_PRODUCT stage4_async stage4_leases stage4_locking stage4_scale stage4_raw stage4_serializable)
 tinykv_server(stage4-server SOURCES server/main.cc DEPENDS stage4_program)
 
 tinykv_test(txn_ctl_test

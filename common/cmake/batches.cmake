@@ -26,7 +26,7 @@ tinykv_large_batch(stage3_care_batch stage3_caller stage3_history stage3_ranges 
   stage3_cluster_json)
 tinykv_large_batch(stage4_hot_batch stage4_tikv stage4_locks)
 tinykv_large_batch(stage4_warm_batch stage4_verified stage4_program stage4_locking stage4_ranges stage4_scale stage4_raw
-  stage4_async tinykv_raw_key_space)
+  stage4_async stage4_leases tinykv_raw_key_space)
 tinykv_large_batch(ctl_warm_batch ctl_records ctl_files ctl_backup ctl_undo ctl_sorted_load)
 tinykv_large_batch(ctl_cold_batch common_ctl ctl_cluster ctl_product ctl_lock_waits)
 tinykv_large_batch(raft_tasks_batch raft_world stage2a_tasks)
@@ -41,7 +41,7 @@ tinykv_large_batch(stage2_test raft_parts_test raft_node_test raft_wire_test raf
 tinykv_large_batch(stage3_test stage3_raft_test stage3_scheduler_test stage3_scheduler_service_test stage3_raftstore_test
   stage3_raw_test region_changes_test cluster_json_test stage3_care_test stage3_history_test)
 tinykv_large_batch(stage4_test stage4_txn_test stage4_tikv_test stage4_locks_test stage4_scale_test stage4_raw_test
-  stage4_async_test)
+  stage4_async_test stage4_leases_test)
 
 # A hand-out lists the files that students edit.
 set(TINYKV_STUDENT_FILES "")

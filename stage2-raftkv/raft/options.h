@@ -24,6 +24,9 @@ struct LeaseOptions {
   Duration tick_interval = {};
   // A member's clock may be faster or slower than true time by at most this much.
   uint32_t clock_drift_percent = 10;
+  // If this is false, ReadIndex() asks a majority even during the lease. The owner then combines
+  // LeaseEnd() with a condition that needs no clock (raftstore/region_view.h).
+  bool trusts_clocks = true;
 };
 
 struct RaftOptions {

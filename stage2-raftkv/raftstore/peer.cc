@@ -197,11 +197,13 @@ void Peer::AskToRead(Read read) {
   const raft::Term term = core().term();
   // The region may change while the read waits, so check the version again when it is served.
   ReadDone done = [this, term, header = std::move(read.header),
+                   horizon = services_.views.offered_horizon(),
                    done = std::move(read.done)](absl::StatusOr<metapb::Region> region) mutable {
     const absl::Status status = region.ok()
                                     ? CheckVersion(header, *region, services_.map.FindNext(*region))
                                     : region.status();
     if (!status.ok()) return done(status);
+    if (view_->term == term) view_->SetHorizon(std::max(view_->horizon(), horizon));
     done(std::make_shared<const RegionView>(*std::move(region), self_, term));
   };
   const uint64_t number = reads_.Add(tick_, std::move(done));
@@ -406,6 +408,13 @@ void Peer::Accept(Command command) {
   if (IsLeader() && region_.has_merge() && !command.request.has_admin_request()) {
     return command.done(CheckNotFrozen(region_));
   }
+  if (IsLeader() && command.ticket != nullptr) {
+    absl::Status passed =
+        write_ticket_gate_.Pass(*command.ticket, {.process = services_.options.random_seed,
+                                                  .term = core().term(),
+                                                  .now = services_.clock.Now()});
+    if (!passed.ok()) return command.done(std::move(passed));
+  }
   const raft_cmdpb::AdminRequest& admin = command.request.admin_request();
   const auto handler = FindHandler(services_.handlers, admin.cmd_type());
   const bool is_change = admin.cmd_type() == raft_cmdpb::ChangePeer;
@@ -478,8 +487,15 @@ void Peer::PublishView() {
   if (view_term_ != core().term()) {
     view_term_ = core().term();
     view_ = std::make_shared<RegionView>(region_, self_, core().term());
+    // Without this peer, a group that has no other voter cannot elect a leader.
+    const auto& settings = services_.options.raft.lease;
+    if (settings && !settings->trusts_clocks && VotersIn(region_) > 1) view_->SetHorizon(0);
     services_.views.Replace(view_);
   }
+  if (IsLeader() && std::exchange(elected_in_, core().term()) != core().term()) {
+    leads_since_ = services_.clock.Now();
+  }
+  view_->SetLeadsSince(IsLeader() ? leads_since_ : Duration::max());
   const auto lease = region_.has_merge() ? std::nullopt : core().LeaseEnd();
   const bool may_read =
       IsLeader() && lease && applied_.term == core().term() && applied_.index >= boundary_change_;

@@ -21,6 +21,7 @@
 #include "stage2-raftkv/raft/raft_node.h"
 #include "stage2-raftkv/raftstore/compact_log.h"
 #include "stage2-raftkv/raftstore/extras/rejoin.h"
+#include "stage2-raftkv/raftstore/extras/ticket_gate.h"
 #include "stage2-raftkv/raftstore/peer_services.h"
 #include "stage2-raftkv/raftstore/peer_storage.h"
 #include "stage2-raftkv/raftstore/proposals.h"
@@ -250,6 +251,7 @@ class Peer {
   std::unique_ptr<Tutor> tutor_;
   raft::Term tutor_term_ = 0;
 
+  TicketGate write_ticket_gate_;
   std::vector<Command> proposing_;
   ProposalQueue proposals_;
   WaitingReads reads_;
@@ -273,6 +275,8 @@ class Peer {
 
   std::shared_ptr<RegionView> view_;
   std::optional<raft::Term> view_term_;  // empty if view_ does not show the current region_
+  raft::Term elected_in_ = 0;            // the last term in which this peer has led
+  Duration leads_since_ = {};            // a time after that election
 };
 
 // Peers contains all peers of a store. A B-tree causes fewer cache misses than a std::map.

@@ -32,6 +32,7 @@ struct Command {
   raft_cmdpb::RaftCmdRequest request = {};
   std::string data = {};
   CommandDone done = {};
+  std::unique_ptr<errorpb::WriteTicket> ticket = nullptr;  // Only raw writes may have one.
 };
 
 // Read is a request for a consistent view of the region.
@@ -61,8 +62,6 @@ struct Incoming {
   // These say what the sender's disk allows (extras/disk_space.h).
   bool lacks_disk_space = false;
   bool refuses_writes = false;
-  // Set in a heartbeat if the leader's lease relies only on promises (RaftMessage.promise_us).
-  bool relies_on_promises = false;
 };
 
 // PeerServices contains what all peers of a store share.

@@ -117,6 +117,8 @@ absl::StatusOr<raft_cmdpb::RaftRequestHeader> RaftStorage::HeaderOf(
     *header.mutable_region_epoch() = context.region_epoch();
   }
   header.set_term(context.term());
+  header.set_read_ts(context.read_ts());
+  if (context.has_ticket()) *header.mutable_ticket() = context.ticket();
   return header;
 }
 
@@ -124,6 +126,7 @@ std::unique_ptr<StorageReader> RaftStorage::ReadUnderLease(
     const raft_cmdpb::RaftRequestHeader& header) const {
   auto view = store_.views().Find(header.region_id());
   if (view == nullptr || !view->HoldsLease(clock_.Now())) return nullptr;
+  if (!view->Covers(header.read_ts())) return nullptr;
   // If the request does not match `view`, return null. Then the store's actor checks the request.
   if (header.has_peer() && header.peer().id() != view->peer.id()) return nullptr;
   // Like the actor, accept the previous term. A scheduler keeps sending it after a re-election.

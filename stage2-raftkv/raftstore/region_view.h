@@ -7,6 +7,10 @@
 // must first take a snapshot of the engine, and then check the lease. If the lease still holds, it
 // also held when the snapshot was taken.
 //
+// A lease is only as good as the clocks. So a server that does not trust them also gives the view a
+// *horizon*: the highest timestamp at which a transaction may read under the lease. All other reads
+// ask a majority. stage4-txn/product/leases/timestamp_leases.h explains why this needs no clock.
+//
 // Thread-safety: safe.
 #pragma once
 
@@ -38,6 +42,16 @@ struct RegionView {
     return now.count() < lease_until_.load(std::memory_order_acquire);
   }
 
+  // Sets the horizon. Until the first call, there is none, and the lease covers all reads.
+  void SetHorizon(uint64_t timestamp) { horizon_.store(timestamp, std::memory_order_release); }
+  uint64_t horizon() const { return horizon_.load(std::memory_order_acquire); }
+  // Returns whether the horizon covers a read with this kvrpcpb::Context::read_ts().
+  bool Covers(uint64_t read_ts) const { return (read_ts == 0 ? UINT64_MAX : read_ts) <= horizon(); }
+
+  // These keep a time after the election of this peer. It is Duration::max() for a follower.
+  void SetLeadsSince(Duration time) { leads_since_.store(time, std::memory_order_release); }
+  Duration leads_since() const { return leads_since_.load(std::memory_order_acquire); }
+
   // Notes that a reader has used the lease.
   void NoteRead() const {
     if (was_read_.load(std::memory_order_relaxed)) return;
@@ -48,6 +62,8 @@ struct RegionView {
 
  private:
   std::atomic<int64_t> lease_until_{0};
+  std::atomic<uint64_t> horizon_{UINT64_MAX};
+  std::atomic<Duration> leads_since_{Duration::max()};
   mutable std::atomic<bool> was_read_{false};
 };
 
@@ -95,7 +111,12 @@ class RegionViews {
     place = std::move(view);
   }
 
+  // A leader gets this horizon when a majority confirms a read that has begun after the offer.
+  void OfferHorizon(uint64_t timestamp) { offered_horizon_ = timestamp; }
+  uint64_t offered_horizon() const { return offered_horizon_; }
+
  private:
+  std::atomic<uint64_t> offered_horizon_ = 0;
   mutable Mutex mutex_;
   absl::flat_hash_map<RegionId, std::shared_ptr<RegionView>> views_ ABSL_GUARDED_BY(mutex_);
 };

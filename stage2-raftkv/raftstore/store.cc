@@ -62,7 +62,6 @@ absl::StatusOr<std::unique_ptr<Incoming>> Decode(const raft_serverpb::RaftMessag
   incoming->running_since = message.running_since();
   incoming->lacks_disk_space = message.lacks_disk_space();
   incoming->refuses_writes = message.refuses_writes();
-  incoming->relies_on_promises = message.has_promise_us();
   if (raft::Is<raft::HeartbeatResponse>(incoming->message)) {
     incoming->message.promise = std::chrono::microseconds(message.promise_us());
   }
@@ -182,13 +181,18 @@ void Store::Propose(raft_cmdpb::RaftCmdRequest request, CommandDone done) {
   if (request.has_admin_request() && extensions_.prepare) {
     extensions_.prepare(*request.mutable_admin_request());
   }
+  std::unique_ptr<errorpb::WriteTicket> ticket;
+  if (request.header().has_ticket()) ticket.reset(request.mutable_header()->release_ticket());
   std::string data = request.SerializeAsString();
   const uint64_t bytes = data.size();
   if (bytes > options_.command_bytes_max) {
     return done(InvalidArgument("the command has ", bytes, " bytes; the limit is ",
                                 options_.command_bytes_max));
   }
-  batcher_.Add({.request = std::move(request), .data = std::move(data), .done = std::move(done)});
+  batcher_.Add({.request = std::move(request),
+                .data = std::move(data),
+                .done = std::move(done),
+                .ticket = std::move(ticket)});
 }
 
 void Store::AskToRead(raft_cmdpb::RaftRequestHeader header, PermitDone done) {
@@ -196,12 +200,6 @@ void Store::AskToRead(raft_cmdpb::RaftRequestHeader header, PermitDone done) {
 }
 
 void Store::Inspect(absl::AnyInvocable<void(const Peers&)> look) { Post(Look{std::move(look)}); }
-
-void Store::NoteElectionTimeouts(std::map<StoreId, Duration> timeouts) {
-  Inspect([this, timeouts = std::move(timeouts)](const Peers&) {
-    for (const auto& [store, timeout] : timeouts) watch_.NoteElectionTimeout(store, timeout);
-  });
-}
 
 absl::Status Store::status() const {
   MutexLock lock(mutex_);

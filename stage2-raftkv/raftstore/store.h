@@ -116,6 +116,7 @@ class Store {
 
   // These may be read from any thread.
   const RegionViews& views() const { return views_; }
+  RegionViews& views() { return views_; }
   const DiskSpace& disk_space() const { return *disk_space_; }
   StoreId id() const { return options_.store_id; }
   uint64_t repaired_tables() const { return repairs_.repaired_tables(); }
@@ -134,10 +135,6 @@ class Store {
 
   // Calls `look` with all peers, on the store's actor.
   void Inspect(absl::AnyInvocable<void(const Peers&)> look);
-
-  // Tells the peers which election timeouts other stores have reported. They need this only for the
-  // leases of earlier releases (extras/peer_elections.cc).
-  void NoteElectionTimeouts(std::map<StoreId, Duration> timeouts);
 
   // Handles a message as if another store had sent it.
   void Deliver(Incoming incoming) { Post(std::make_unique<Incoming>(std::move(incoming))); }

@@ -63,16 +63,7 @@ constexpr Duration kReportTimeout = std::chrono::seconds(1);
 // A store is not ready if its actor has not answered for so many calls of IsReady().
 constexpr int kSlowLooksMax = 5;
 
-// Several stores cannot agree on a random number for their cluster, so they use this one.
-constexpr uint64_t kSharedClusterId = 1;
-
 using Stores = std::map<StoreId, std::string>;
-
-// Returns whether a store without data takes kSharedClusterId.
-bool TakesSharedClusterId(const ServerConfig::Cluster& cluster, const Stores& stores) {
-  if ((cluster.id & kClusterNumberBits) != 0) return false;
-  return cluster.rejoin || ((cluster.is_new || cluster.bootstrap) && stores.size() > 1);
-}
 
 std::string NamesOf(const std::vector<StoreId>& stores) {
   std::string names;
@@ -102,9 +93,7 @@ raftstore::StoreOptions OptionsOf(const ServerConfig& config, bool has_many_regi
   options.random_seed = std::random_device()();
   options.raft.election_ticks = static_cast<uint32_t>(config.raft.election_ticks);
   options.raft.heartbeat_ticks = static_cast<uint32_t>(config.raft.heartbeat_ticks);
-  if (config.raft.lease) {
-    options.raft.lease = raft::LeaseOptions{.tick_interval = options.tick_interval};
-  }
+  options.raft.lease = {.tick_interval = options.tick_interval, .trusts_clocks = config.raft.lease};
   // Allow time for an election, and at least kRequestTimeoutMillis even if the ticks are short.
   options.request_timeout_ticks = static_cast<uint32_t>(
       std::max(2 * config.raft.election_ticks, kRequestTimeoutMillis / config.raft.tick_ms));
@@ -148,6 +137,18 @@ absl::StatusOr<uint64_t> FreeBytesOf(const ServerConfig& config) {
 uint64_t RandomClusterId() {
   std::random_device device;
   return std::uniform_int_distribution<uint64_t>(1, (uint64_t{1} << 53) - 1)(device);
+}
+
+// Returns OK if a store without data may choose the number of its cluster, or needs none.
+absl::Status CheckMayChooseId(const ServerConfig::Cluster& cluster, const Stores& stores) {
+  if ((cluster.id & kClusterNumberBits) != 0) return absl::OkStatus();
+  const bool begins_with_others = (cluster.is_new || cluster.bootstrap) && stores.size() > 1;
+  if (!cluster.join && !cluster.rejoin && !begins_with_others) return absl::OkStatus();
+  return FailedPrecondition(
+      "the store has no data, so it needs the number of its cluster; set cluster.id to cluster_id "
+      "in the /status of another store. If the whole cluster is new, give all its members the same "
+      "random number, such as --cluster.id ",
+      RandomClusterId());
 }
 
 GrpcTransportOptions TransportOptions(const ServerConfig& config, const Server& server,
@@ -229,6 +230,7 @@ absl::StatusOr<Stores> StoreServer::Begin(const Server& server) {
 }
 
 void StoreServer::InstallHandlers(Server& server) {
+  server.SetCluster(config_.cluster.id & kClusterNumberBits);
   const auto addresses = [this] { return Addresses(); };
   storage_ = std::make_unique<RaftStorage>(*store_, *kv_, SystemClock());
   if (options_.wrap_storage) wrapped_storage_ = options_.wrap_storage(*storage_);
@@ -340,10 +342,9 @@ absl::Status StoreServer::MaybeRestore() const {
     return absl::OkStatus();
   }
   TKV_ASSIGN_OR_RETURN(const Stores stores, ParseStores(config_.cluster.stores));
-  const uint64_t id =
-      config_.cluster.id | (TakesSharedClusterId(config_.cluster, stores) ? kSharedClusterId : 0);
+  TKV_RETURN_IF_ERROR(CheckMayChooseId(config_.cluster, stores));
   const absl::Status status =
-      raftstore::RestoreBackup(KvOptions(), config_.cluster.restore, kv, id);
+      raftstore::RestoreBackup(KvOptions(), config_.cluster.restore, kv, config_.cluster.id);
   if (absl::IsDataLoss(status)) {
     return DataLoss(MessageOf(status), ". Copy the backup again, or use another one");
   }
@@ -375,22 +376,7 @@ absl::Status StoreServer::CompleteClusterId(const Stores& stores) {
   ServerConfig::Cluster& cluster = config_.cluster;
   if ((cluster.id & kClusterNumberBits) != 0) return absl::OkStatus();
   TKV_ASSIGN_OR_RETURN(const auto stored, raftstore::ReadStoreIdent(engines()));
-  if (!stored && cluster.join) {
-    return FailedPrecondition(
-        "the store has no data, so it needs the number of its cluster; set cluster.id to "
-        "cluster_id in the /status of another store");
-  }
-  if (!stored && TakesSharedClusterId(cluster, stores)) {
-    log::Warning(
-        "cluster.id is not set, so this store belongs to cluster 1, and cannot tell it from "
-        "another cluster with this number",
-        {{"remedy", cluster.rejoin ? "set it to cluster_id in the /status of another store"
-                                   : Concat("start all stores of a new cluster with the same "
-                                            "random one, such as --cluster.id ",
-                                            RandomClusterId())}});
-    cluster.id |= kSharedClusterId;
-    return absl::OkStatus();
-  }
+  if (!stored) TKV_RETURN_IF_ERROR(CheckMayChooseId(cluster, stores));
   cluster.id |= stored ? stored->cluster_id() & kClusterNumberBits : RandomClusterId();
   return absl::OkStatus();
 }

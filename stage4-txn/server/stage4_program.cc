@@ -82,7 +82,7 @@ class TxnParts {
         limit_(std::move(limit)),
         cluster_(std::move(cluster)),
         database_(*cluster_, SystemClock(), *timers_, {}),
-        storages_(txn::MakeStorageChain(parts)),
+        storages_(txn::MakeStorageChain(parts, *commands_)),
         handlers_(*storages_.top, *commands_,
                   {.key_bytes_max = config_.limits.key_bytes,
                    .value_bytes_max = config_.limits.value_bytes,
@@ -101,6 +101,7 @@ class TxnParts {
             parts.server.monitor(),
             [care = parts.care] { return care == nullptr || care->MayRaiseSafePoint(); })),
         collector_(parts.metrics.AddCollector([this](MetricSink& sink) { Collect(sink); })) {
+    if (storages_.has_timestamp_leases) handlers_.UseTimestampLeases();
     txn::CallTargets targets = {.handlers = handlers_,
                                 .verified = verified_,
                                 .coprocessor = coprocessor_,

@@ -5,6 +5,7 @@
 
 #ifdef TINYKV_PRODUCT
 #include "stage3-multiraft/product/upgrades/format_level.h"
+#include "stage4-txn/product/leases/timestamp_leases.h"
 #include "stage4-txn/product/locks/memory_locks.h"
 #include "stage4-txn/product/ranges/history_calls.h"
 #include "stage4-txn/product/scale/ingesting_storage.h"
@@ -60,11 +61,14 @@ HistoryGuard::AskBreaks BreaksOfScheduler(const StoreParts& parts) {
 }  // namespace
 #endif
 
-StorageChain MakeStorageChain(const StoreParts& parts) {
+StorageChain MakeStorageChain(const StoreParts& parts, [[maybe_unused]] Executor& executor) {
   StorageChain chain = {.top = &parts.storage};
 #ifdef TINYKV_PRODUCT
   // Without a scheduler, a store ingests nothing, and nothing changes old versions.
   if (parts.store != nullptr) {
+    AddOnTop<TimestampLeases>(chain, parts.store->views(), parts.new_timestamp, SystemClock(),
+                              executor);
+    chain.has_timestamp_leases = true;
     chain.ingesting = AddOnTop<IngestingStorage>(
         chain, *parts.store, IngestedTablesOf(parts.config),
         [level = parts.format_level] { return level() >= care::kLevelOfIngestion; });

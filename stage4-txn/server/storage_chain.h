@@ -8,16 +8,17 @@
 //                          commit also passes an AsyncPrewrite, which makes its locks async.
 //     2. CollectedStorage  knows the safe point, below which versions may be gone.
 //     3. LeaderWrites      knows which versions the leader has written in its term.
-//   In MakeStorageChain(), and only in the product (product/locks/, ranges/, scale/):
+//   In MakeStorageChain(), and only in the product (product/locks/, ranges/, scale/, leases/):
 //     4. MemoryLocks       adds the pessimistic locks that are not stored yet.
 //     5. HistoryGuard      knows where old versions were deleted or restored.
 //     6. IngestingStorage  turns a large one-phase commit into sorted tables.
+//     7. TimestampLeases   lets a leader answer reads by itself, without trusting its clock.
 //   In StoreServer::client_storage() of the earlier stages:
-//     7. AddressingStorage adds the leader's address to the error "not leader".
-//     8. SampledStorage    samples the keys, so that a busy region can be split.
-//     9. RaftStorage       replicates.
+//     8. AddressingStorage adds the leader's address to the error "not leader".
+//     9. SampledStorage    samples the keys, so that a busy region can be split.
+//    10. RaftStorage       replicates.
 //
-// A store without a scheduler lacks 5, 6 and 8.
+// A store without a scheduler lacks 5, 6, 7 and 9.
 #pragma once
 
 #include <memory>
@@ -38,9 +39,11 @@ struct StorageChain {
   MemoryLocks* locks = nullptr;
   HistoryGuard* history = nullptr;
   IngestingStorage* ingesting = nullptr;
+  bool has_timestamp_leases = false;
   std::vector<std::unique_ptr<Storage>> owned = {};
 };
 
-StorageChain MakeStorageChain(const StoreParts& parts);
+// Requests that have waited continue on `executor`, which must outlive the chain.
+StorageChain MakeStorageChain(const StoreParts& parts, Executor& executor);
 
 }  // namespace tinykv::txn

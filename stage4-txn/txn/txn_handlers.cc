@@ -73,7 +73,8 @@ asio::awaitable<absl::Status> TxnHandlers::CheckTimestamp(const kvrpcpb::Context
 }
 
 asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> TxnHandlers::ReaderAt(
-    const kvrpcpb::Context& context, KeyRange keys, uint64_t timestamp) {
+    const kvrpcpb::Context& asked, KeyRange keys, uint64_t timestamp) {
+  const kvrpcpb::Context context = ContextForReadAt(asked, timestamp);
   co_await commits_.WaitForRange(keys.start, keys.end, timestamp);
   TKV_CO_ASSIGN_OR_RETURN(auto reader, co_await collected_.Reader(context));
   TKV_CO_RETURN_IF_ERROR(collected_.CheckReadAt(timestamp));
@@ -81,7 +82,8 @@ asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> TxnHandlers::Rea
 }
 
 asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> TxnHandlers::ReaderAtSingleKeys(
-    const kvrpcpb::Context& context, std::vector<const std::string*> keys, uint64_t timestamp) {
+    const kvrpcpb::Context& asked, std::vector<const std::string*> keys, uint64_t timestamp) {
+  const kvrpcpb::Context context = ContextForReadAt(asked, timestamp);
   for (const std::string* key : keys) {
     TKV_CO_RETURN_IF_ERROR(CheckKey(*key));
     co_await commits_.WaitFor(*key, timestamp);
@@ -205,29 +207,31 @@ asio::awaitable<absl::StatusOr<DetailedPrewrite>> TxnHandlers::KvPrewriteInDetai
                     .commit_max = rules.max_commit_ts,
                     .reads = request.has_reads() ? serializable_extension_ : nullptr};
   if (locks_ != nullptr && (minimum != 0 || rules.txn_size != 0)) {
-    const absl::Status may_tag = co_await locks_->CheckLockFields();
+    const absl::Status may_tag = locks_->CheckLockFields();
     // TiKV's Java client sends its start timestamp, but does not repeat a commit.
     const uint64_t pushable = minimum > request.start_version() ? minimum : 0;
     if (may_tag.ok()) storage.plan().tags = {.min_commit_ts = pushable, .txn_size = rules.txn_size};
   }
   Prewriter prewriter(request, rules, locks_.get(), storage);
   kvrpcpb::Context leader;
+  bool is_unconfirmed = false;  // Without a write, nothing shows that the read was current.
   const auto around = [&](const MvccReader& reader,
                           CommandRunner::Decide decide) -> absl::StatusOr<WriteSet> {
     TKV_RETURN_IF_ERROR(CheckLockAt(request.start_version()));
+    leader = storage.reader().context();
     std::unique_ptr<StorageReader> recent;
-    if (prewrite_view_ != nullptr) {
-      leader = storage.reader().context();
-      recent = prewrite_view_(storage.reader(), leader, request.start_version());
-    }
+    if (prewrite_view_) recent = prewrite_view_(storage.reader(), leader, request.start_version());
     TKV_ASSIGN_OR_RETURN(WriteSet optimistic, decide(recent ? MvccReader(*recent) : reader));
     TKV_ASSIGN_OR_RETURN(WriteSet writes, prewriter.Complete(reader, std::move(optimistic)));
     TKV_RETURN_IF_ERROR(storage.CheckEarlier(reader, writes));
     if (async) TKV_RETURN_IF_ERROR(async->CheckEarlier(reader, writes));
-    return KeepVersions(reader, std::move(writes));
+    TKV_ASSIGN_OR_RETURN(writes, KeepVersions(reader, std::move(writes)));
+    is_unconfirmed = has_timestamp_leases_ && writes.empty();
+    return writes;
   };
   CommandRunner runner(storage, latches_);
-  const Command command(runner, request.context(), around, prewriter.OtherKeys());
+  const kvrpcpb::Context tentative = ContextForReadAt(request.context(), kTentativeRead);
+  const Command command(runner, tentative, around, prewriter.OtherKeys());
   kvrpcpb::PrewriteResponse response;
   if (prewriter.has_optimistic_part()) {
     TKV_CO_ASSIGN_OR_RETURN(response, co_await HandlePrewrite(prewriter.optimistic(), command));
@@ -235,6 +239,7 @@ asio::awaitable<absl::StatusOr<DetailedPrewrite>> TxnHandlers::KvPrewriteInDetai
     const auto nothing = [](const MvccReader&) -> absl::StatusOr<WriteSet> { return WriteSet(); };
     TKV_CO_RETURN_IF_ERROR(co_await command.Run(std::vector<std::string>(), nothing));
   }
+  if (is_unconfirmed) TKV_CO_RETURN_IF_ERROR((co_await collected_.Reader(leader)).status());
   DetailedPrewrite result = prewriter.Finish(std::move(response));
   if (!result.refusals.empty() && (result.refusals[0].reason == KeyRefusal::Reason::kLocked ||
                                    result.refusals[0].reason == KeyRefusal::Reason::kConflict)) {
@@ -269,7 +274,8 @@ asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> TxnHandlers::KvCommitIn
   CommandRunner runner(storage, latches_);
   const bool readers_wait =
       async_extension_ != nullptr && request.keys_size() <= SecondPhaseStorage::kPendingKeysMax;
-  const Command command(readers_wait ? runner : command_runner_, request.context(), around);
+  const kvrpcpb::Context context = ContextForReadAt(request.context(), request.commit_version());
+  const Command command(readers_wait ? runner : command_runner_, context, around);
   TKV_CO_ASSIGN_OR_RETURN(auto response, co_await HandleCommit(request, command));
   if (forbidding && !forbidding->lock.is_pessimistic()) {
     *response.mutable_error() = PassedByReaderError(forbidding->lock);

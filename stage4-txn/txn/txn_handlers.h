@@ -94,13 +94,13 @@ class TxnHandlers final {
         locks_(make_locks ? make_locks({*this, executor_, latches_, new_timestamp_}) : nullptr) {}
 
   // Returns a reader that sees everything in `keys` that was committed up to `timestamp`.
-  // `context` must be valid until the coroutine ends. Errors: those of the storage; the data of
-  // this timestamp may have been deleted.
+  // `asked` is the context of the request. Errors: those of the storage; the data of this timestamp
+  // may have been deleted.
   asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> ReaderAt(
-      const kvrpcpb::Context& context, KeyRange keys, uint64_t timestamp);
+      const kvrpcpb::Context& asked, KeyRange keys, uint64_t timestamp);
   // Does the same for single keys, and checks them.
   asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> ReaderAtSingleKeys(
-      const kvrpcpb::Context& context, std::vector<const std::string*> keys, uint64_t timestamp);
+      const kvrpcpb::Context& asked, std::vector<const std::string*> keys, uint64_t timestamp);
 
   asio::awaitable<absl::StatusOr<kvrpcpb::GetResponse>> KvGet(const kvrpcpb::GetRequest& request);
   asio::awaitable<absl::StatusOr<kvrpcpb::BatchGetResponse>> KvBatchGet(
@@ -167,6 +167,14 @@ class TxnHandlers final {
   // Errors: kInvalidArgument if no store can have accepted `key`.
   absl::Status CheckKey(const std::string& key) const;
 
+  // Returns `context` for a read that need only see the commits up to `timestamp`.
+  kvrpcpb::Context ContextForReadAt(kvrpcpb::Context context, uint64_t timestamp) const {
+    context.set_read_ts(has_timestamp_leases_ ? timestamp : 0);
+    return context;
+  }
+  // Tells that the storage has TimestampLeases. REQUIRES: no request has begun.
+  void UseTimestampLeases() { has_timestamp_leases_ = true; }
+
   // Returns the storage whose readers show all locks.
   Storage& storage() { return collected_; }
   // Returns null if there are no pessimistic locks.
@@ -212,6 +220,7 @@ class TxnHandlers final {
 
   std::atomic<uint64_t> conflicts_ = 0;
   std::atomic<uint64_t> committed_transactions_ = 0;
+  bool has_timestamp_leases_ = false;
   Executor& executor_;
   const TxnLimits limits_;
   const TimestampSource new_timestamp_;

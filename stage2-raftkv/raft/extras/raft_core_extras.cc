@@ -180,7 +180,8 @@ void RaftCore::ServeReads() {
   const uint64_t next_round = rounds.last() + 1;
   reads.Admit(log_.committed(), next_round);
   const std::optional<Duration> lease_end = LeaseEnd();
-  if (lease_end && now_ < *lease_end) reads.Confirm(next_round, ready_reads_);
+  const bool has_lease = lease_end && now_ < *lease_end && options_.lease->trusts_clocks;
+  if (has_lease) reads.Confirm(next_round, ready_reads_);
   reads.Confirm(rounds.Confirmed(members_, id()), ready_reads_);
   // While a round is under way, new reads wait for its end. Then they share the next round.
   const bool is_under_way = rounds.Confirmed(members_, id()) < rounds.last();

@@ -56,7 +56,6 @@ bool ShowsEarlierElection(const raft::Message& message) {
 
 Duration Peer::Promise() const {
   const StoreOptions& options = services_.options;
-  // Without leases, the operator does not trust the clock of this machine.
   if (!options.raft.lease) return Duration(0);
   return std::min(WithholdingTime(options), options.promise_max.value_or(Duration::max()));
 }
@@ -73,10 +72,6 @@ void Peer::NoteForElections(const Incoming& incoming) {
   if (!raft::IsFromLeader(incoming.message) || core().leader() != incoming.from.id()) return;
   requests_to_sit_out_ = 0;
   stuck_ticks_ = 0;
-  if (!raft::Is<raft::Heartbeat>(incoming.message) || incoming.relies_on_promises) return;
-  // A leader of release 1.1.0 or earlier assumes that all members have its election timeout.
-  WithholdVoteFor(std::max(services_.options.promise_max.value_or(Duration(0)),
-                           services_.watch.ElectionTimeoutOf(incoming.from.store_id())));
 }
 
 bool Peer::StaysOutOfElections() const {

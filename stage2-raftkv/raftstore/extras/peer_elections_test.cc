@@ -24,13 +24,6 @@ class PeerElectionsTest : public RegionLifeTest {
   void Filter(StoreId store, std::function<bool(raft_serverpb::RaftMessage&)> change) {
     nodes_[store]->wire->filter = std::move(change);
   }
-  // Makes a store send what release 1.1.0 has sent.
-  void MakeOld(StoreId store) {
-    Filter(store, [](raft_serverpb::RaftMessage& sent) {
-      sent.clear_promise_us();
-      return true;
-    });
-  }
   bool HoldsLease(StoreId store) {
     return nodes_[store]->store->views().Find(1)->HoldsLease(clock_.Now());
   }
@@ -87,40 +80,38 @@ TEST_F(PeerElectionsTest, ALeaderThatHearsNoMajorityIsNotElectedAgain) {
   }
 }
 
-TEST_F(PeerElectionsTest, FollowersOfEarlierReleasesGiveNoLease) {
+TEST_F(PeerElectionsTest, WithoutTrustInClocksOnlyAMajorityMovesTheHorizon) {
+  has_lease_ = false;
+  options_.raft.lease = {.tick_interval = options_.tick_interval, .trusts_clocks = false};
+  for (StoreId store = 1; store <= kMembers; ++store) Restart(store, /*election_ticks=*/10);
+  const Duration restarted = clock_.Now();
+  RunFor(seconds(4));
   const StoreId leader = LeaderOf(1);
-  MakeOld(FollowerOf(leader));
-  RunFor(seconds(1));
+  Store& store = *nodes_[leader]->store;
+  const auto view = store.views().Find(1);
+  EXPECT_GT(view->leads_since(), restarted);
+  EXPECT_LT(view->leads_since(), clock_.Now());
+  const auto is_served = std::make_shared<bool>(false);
+  const auto read = [&] {
+    raft_cmdpb::RaftRequestHeader header;
+    header.set_region_id(1);
+    store.AskToRead(header, [is_served](const auto& permit) { *is_served = permit.ok(); });
+    RunFor(milliseconds(50));
+    return std::exchange(*is_served, false);
+  };
+
+  store.views().OfferHorizon(100);
+  EXPECT_FALSE(view->Covers(100));
+  EXPECT_TRUE(read());
+  EXPECT_TRUE(view->Covers(100));
+  EXPECT_FALSE(view->Covers(101));
+  EXPECT_FALSE(view->Covers(0));
+
+  store.views().OfferHorizon(200);
+  nodes_[leader]->wire->is_cut = true;
+  EXPECT_FALSE(read());
   EXPECT_TRUE(HoldsLease(leader));
-  MakeOld(6 - leader - FollowerOf(leader));
-  RunFor(seconds(1));
-  EXPECT_FALSE(HoldsLease(leader));
-  EXPECT_EQ(LeaderOf(1), leader);
-}
-
-TEST_F(PeerElectionsTest, FollowersWaitForTheLongerTimeoutOfAnEarlierReleasesLeader) {
-  const StoreId leader = LeaderOf(1);
-  MakeOld(leader);
-  for (auto& [id, node] : nodes_) node->store->NoteElectionTimeouts({{leader, seconds(10)}});
-  RunFor(seconds(1));
-  const Duration time = TimeUntilReplaced(leader);
-  EXPECT_GE(time, seconds(10) - options_.tick_interval * options_.raft.heartbeat_ticks);
-  EXPECT_LT(time, seconds(15));
-}
-
-TEST_F(PeerElectionsTest, SleepDoesNotShortenTheWaitForAnEarlierReleasesLeader) {
-  options_.idle_ticks = 20;
-  options_.idle_regions_sleep = true;
-  for (StoreId store = 1; store <= kMembers; ++store) Restart(store, /*election_ticks=*/160);
-  RunFor(seconds(70));
-  const StoreId leader = LeaderOf(1);
-  MakeOld(leader);
-  for (auto& [id, node] : nodes_) node->store->NoteElectionTimeouts({{leader, seconds(30)}});
-  ASSERT_TRUE(Put(1, "awake").ok());
-  const Peer& follower = *PeerOf(FollowerOf(leader), 1);
-  for (int i = 0; i < 100 && !follower.IsAsleep(); ++i) RunFor(milliseconds(100));
-  ASSERT_TRUE(follower.IsAsleep());
-  EXPECT_GE(TimeUntilReplaced(leader), seconds(27));
+  EXPECT_FALSE(view->Covers(101));
 }
 
 TEST_F(PeerElectionsTest, ALeaderWhoseEntriesAreLostLetsAnotherOneLead) {

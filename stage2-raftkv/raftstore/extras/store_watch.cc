@@ -39,15 +39,4 @@ uint64_t StoreWatch::TicksSince(StoreId store) const {
   return found == watched_.end() ? 0 : found->second.ticks;
 }
 
-void StoreWatch::NoteElectionTimeout(StoreId store, Duration timeout) {
-  if (election_timeouts_.size() < kStoresMax || election_timeouts_.contains(store)) {
-    election_timeouts_[store] = timeout;
-  }
-}
-
-Duration StoreWatch::ElectionTimeoutOf(StoreId store) const {
-  const auto found = election_timeouts_.find(store);
-  return found == election_timeouts_.end() ? Duration(0) : found->second;
-}
-
 }  // namespace tinykv::raftstore

@@ -46,10 +46,6 @@ class StoreWatch {
   uint64_t TicksSince(StoreId store) const;
   bool IsSilent(StoreId store) const { return TicksSince(store) >= ticks_max_; }
 
-  // These keep the election timeout that another store has reported. It is 0 if it is unknown.
-  void NoteElectionTimeout(StoreId store, Duration timeout);
-  Duration ElectionTimeoutOf(StoreId store) const;
-
  private:
   static constexpr size_t kStoresMax = 1000;
 
@@ -60,7 +56,6 @@ class StoreWatch {
   const uint64_t ticks_max_;
   uint64_t now_ = 0;
   std::map<StoreId, Watched> watched_;
-  std::map<StoreId, Duration> election_timeouts_;
 };
 
 }  // namespace tinykv::raftstore

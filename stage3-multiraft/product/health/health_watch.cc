@@ -144,7 +144,6 @@ void HealthWatch::Round(Executor& rounds) {
     own_ = health;
   }
   Greet(/*only_new=*/false);
-  NoteElectionTimeouts(heard);
   if (!std::exchange(was_slow_, HasSlowDisk(health)) && was_slow_) {
     log::Warning("the disk is slow", {{"sync_ms", std::max(health.sync_ms(), health.stall_ms())}});
   }
@@ -178,18 +177,6 @@ carepb::Health HealthWatch::Measure(const HealthMap& heard) {
   carepb::Health health = JudgeHealth(facts_, heard, own());
   if (IsStalled(health)) facts_.stalled_at = now;
   return health;
-}
-
-// A leader of release 1.1.0 assumes that its followers have its election timeout.
-void HealthWatch::NoteElectionTimeouts(const HealthMap& heard) {
-  constexpr uint64_t kMillisMax = 10'000'000;  // No valid settings give more.
-  for (const auto& [server, health] : heard) {
-    if (server.is_scheduler != parts_.is_scheduler) continue;
-    const Duration timeout = std::chrono::milliseconds(
-        std::min(SettingOf(health, carepb::Setting::ELECTION_TIMEOUT), kMillisMax));
-    if (std::exchange(election_timeouts_[server.id], timeout) != timeout)
-      parts_.check.store.NoteElectionTimeouts({{server.id, timeout}});
-  }
 }
 
 // A stream can look open although it delivers nothing. Between two followers, only the heartbeats

@@ -69,7 +69,6 @@ class HealthWatch {
   // These methods run on the thread of the rounds.
   void Round(Executor& rounds);
   carepb::Health Measure(const HealthMap& heard);
-  void NoteElectionTimeouts(const HealthMap& heard);
   bool MissesHeartbeatsOf(const carepb::Health& other) const;
   void Greet(bool only_new);
   // Returns the ranks of the servers that have been fitter than this one for long enough.
@@ -90,7 +89,6 @@ class HealthWatch {
   StoreWaits replicas_{parts_.check.store, parts_.transport, parts_.check.clock};
   Duration awake_since_ = parts_.check.clock.Now();
   Facts facts_ = {.now = awake_since_};
-  std::map<StoreId, Duration> election_timeouts_;  // that the store knows
   std::map<StoreId, int> fitter_rounds_;           // in a row
   bool was_slow_ = false;
 

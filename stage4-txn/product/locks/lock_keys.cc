@@ -268,8 +268,7 @@ PessimisticLocks::Answer<lockpb::PessimisticLockResponse> PessimisticLocks::Wait
   TKV_CO_RETURN_IF_ERROR(CheckLockRequest(request));
   for (const std::string& key : locker.keys()) TKV_CO_RETURN_IF_ERROR(handlers_.CheckKey(key));
   TKV_CO_RETURN_IF_ERROR(Annotate(handlers_.CheckKey(request.primary_lock()), "the primary"));
-  const Duration format_deadline = since + std::chrono::milliseconds(kWaitMillisMax);
-  TKV_CO_RETURN_IF_ERROR(co_await AwaitFormat(format_deadline));
+  TKV_CO_RETURN_IF_ERROR(CheckLockFields());
   const uint64_t newest = std::max(request.start_version(), request.for_update_ts());
   TKV_CO_RETURN_IF_ERROR(co_await handlers_.CheckTimestamp(request.context(), newest));
 
@@ -284,10 +283,11 @@ PessimisticLocks::Answer<lockpb::PessimisticLockResponse> PessimisticLocks::Wait
     return is_in_memory ? WriteSet() : std::move(locks);
   };
   CommandRunner runner(storage, parts_.latches);
+  const kvrpcpb::Context context = handlers_.ContextForReadAt(request.context(), newest);
   absl::Status status;
   while (status.ok()) {
     if (clock.Now() >= deadline || !locker.JoinIfOwned()) {
-      status = co_await runner.Run(request.context(), locker.keys(), decide);
+      status = co_await runner.Run(context, locker.keys(), decide);
     }
     const std::optional<LockWaits::Ticket> ticket = locker.TakeTicket();
     if (!ticket) break;

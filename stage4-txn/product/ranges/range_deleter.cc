@@ -80,6 +80,7 @@ asio::awaitable<absl::Status> RangeDeleter::Destroy(const Request& request) {
     };
     TKV_CO_RETURN_IF_ERROR(co_await ranges::RunOn(*finding_, find));
     if (first.context.peer().store_id() != parts_.store.id()) {
+      forwarded.mutable_context()->set_cluster_id(first.context.cluster_id());
       PlainResponse response;
       const std::string path = "/tikvpb.Tikv/UnsafeDestroyRange";
       const absl::Status sent =
@@ -155,7 +156,8 @@ absl::Status RangeDeleter::DeleteInRegion(const Request& request) {
 }
 
 absl::StatusOr<kvrpcpb::Context> RangeDeleter::CheckRegion(const Request& request) {
-  TKV_ASSIGN_OR_RETURN(const auto reader, Await(parts_.storage.Reader(request.context())));
+  // This reader also waits until earlier leaders answer no reads at the timestamp of the break.
+  TKV_ASSIGN_OR_RETURN(const auto reader, Await(parts_.guard.Reader(request.context())));
   TKV_RETURN_IF_ERROR(reader->Covers(EncodeBytes(request.start_key())));
   kvrpcpb::Context leader = reader->context();
   const auto view = parts_.store.views().Find(leader.region_id());

@@ -95,7 +95,8 @@ SerializableCalls::Answer SerializableCalls::Check(kvextpb::RangesRequest reques
     co_await handlers.pending_one_phase_commits().WaitForRange(range.start_key(), range.end_key(),
                                                                until);
   }
-  TKV_CO_ASSIGN_OR_RETURN(auto reader, co_await handlers.storage().Reader(request.context()));
+  const kvrpcpb::Context context = handlers.ContextForReadAt(request.context(), until);
+  TKV_CO_ASSIGN_OR_RETURN(auto reader, co_await handlers.storage().Reader(context));
   TKV_CO_RETURN_IF_ERROR(handlers.CheckLockAt(request.start_version()));
   TKV_CO_ASSIGN_OR_RETURN(const std::string rest,
                           CutAtRegionEnd(*reader, *request.mutable_ranges()));

@@ -10,6 +10,8 @@
 namespace tinykv::txn {
 
 inline constexpr uint64_t kAfterAllCommits = UINT64_MAX;
+// A read with this Context::read_ts() may be stale, because a write or another read confirms it.
+inline constexpr uint64_t kTentativeRead = 1;
 
 // CommitSummary describes a version. Both timestamps are 0 if there is none.
 struct CommitSummary {
