@@ -96,6 +96,7 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
       transport/transfer_sender.cc
       transport/transport_counters.cc
       security/access_policy.cc
+      security/accounts.cc
       security/guard.cc
       server/handler_runner.cc
       server/library_logs.cc
@@ -140,6 +141,7 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
       transport/grpc_transport_test.cc
       transport/grpc_transport_transfer_test.cc
       security/access_policy_test.cc
+      security/accounts_test.cc
       security/key_files_test.cc
     DEPENDS child_process common_server store_stub_proto PkgConfig::HTTPLIB LABELS common)
   # This test needs its own program, because fork() is safe only in a program without threads.

@@ -1,5 +1,6 @@
 # A configuration of Prometheus for the cluster of `./tinykv up` or of the compose file. For another cluster, list the
 # status addresses of its servers. Keep the job names, because the alert rules and the Grafana dashboard use them.
+# Prometheus needs credentials, or an account that the servers admit; see docs/operate/security.md.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -139,12 +139,10 @@ absl::Status CheckTls(const ServerConfig::Security& security) {
       "security.certificate and security.key, or remove them");
 }
 
-// Checks that other machines cannot reach a server that has no protection.
+// Checks that other machines cannot reach a server that would make them administrators. A secret
+// does not prevent this, because it only identifies stores.
 absl::Status CheckExposure(const ServerConfig& server) {
-  const ServerConfig::Security& security = server.security;
-  const bool is_protected =
-      !security.ca.empty() || !security.secret_file.empty() || !security.users_file.empty();
-  if (is_protected || server.insecure) return absl::OkStatus();
+  if (server.security.IdentifiesClients() || server.insecure) return absl::OkStatus();
   for (const auto& [text, key] :
        {std::pair(server.listen, "listen"), std::pair(server.cluster.listen, "cluster.listen"),
         std::pair(server.status_listen, "status_listen")}) {
@@ -152,9 +150,10 @@ absl::Status CheckExposure(const ServerConfig& server) {
     TKV_ASSIGN_OR_RETURN(const Address address, ParseAddress(text));
     if (address.IsLoopback()) continue;
     return InvalidArgument(key, " is ", text,
-                           ", which other machines can reach, but the server has neither TLS nor a "
-                           "secret; set security.ca or security.secret_file (see "
-                           "docs/security.md), or start it with --insecure");
+                           ", which other machines can reach, but callers would need no "
+                           "credentials; set security.users_file, or use TLS with client "
+                           "certificates (see docs/operate/security.md), or start it with "
+                           "--insecure to make every caller an administrator");
   }
   return absl::OkStatus();
 }

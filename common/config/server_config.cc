@@ -63,8 +63,9 @@ void AddSecurityKeys(Config& config, ServerConfig::Security* security) {
              "Names in the certificates of all stores and schedulers, with commas");
   config.Add("security.secret_file", &security->secret_file,
              "File with a secret that all stores and schedulers share");
-  config.Add("security.users_file", &security->users_file,
-             "File with the users and their roles; without it, every client may do everything");
+  config.Add(
+      "security.users_file", &security->users_file,
+      "File with the users and their roles; without it, every admitted client may do everything");
 }
 
 void AddEngineKeys(Config& config, ServerConfig::Engine* engine) {
@@ -106,7 +107,7 @@ absl::Status CheckStores(std::string_view text) {
 
 void AddClusterKeys(Config& config, ServerConfig::Cluster* cluster) {
   config.AddCount("cluster.id", &cluster->id, {0, kNumberMax},
-                  "Number of the cluster; 0 takes it from the data, or chooses a random one");
+                  "Number of the cluster; 0 takes it from the data, or lets a sole member choose");
   config.AddCount("cluster.store_id", &cluster->store_id, {0, kNumberMax},
                   "Number of this store in it; 0 for none");
   config.Add("cluster.stores", &cluster->stores,
@@ -147,7 +148,7 @@ void AddSchedulerKeys(Config& config, ServerConfig::Scheduler* scheduler) {
                      {std::chrono::seconds(30), std::chrono::hours(24 * 365)},
                      "Replace the peers of a store that has been silent for longer than this");
   config.AddCount("scheduler.format_level_max", &scheduler->format_level_max, {1, 1000},
-                  "Raise the format level at most to this; with 1, older programs keep working");
+                  "The format level of a new cluster, and the highest to which an older one rises");
   config.AddSize("scheduler.merge_region_bytes", &scheduler->merge_region_bytes, {0, kGiB << 10},
                  "Merge neighbouring regions that are smaller than this; 0 for never");
   config.AddDuration("scheduler.merge_delay", &scheduler->merge_delay,
@@ -164,7 +165,8 @@ void AddRaftKeys(Config& config, ServerConfig::Raft* raft) {
                   "Minimum number of ticks without a leader before a store starts an election");
   config.AddCount("raft.heartbeat_ticks", &raft->heartbeat_ticks, {1, 1'000},
                   "Ticks between two heartbeats of a leader");
-  config.Add("raft.lease", &raft->lease, "Let a leader read without asking the other stores");
+  config.Add("raft.lease", &raft->lease,
+             "Let a leader rely on its clock for reads; they can be stale if it misses a pause");
   config.AddCount("raft.log_entries_max", &raft->log_entries_max, {1, 1'000'000'000},
                   "Applied entries that a log keeps before it is compacted");
   config.AddSize("raft.disk_reserve", &raft->disk_reserve, {0, kGiB << 20},
@@ -190,7 +192,7 @@ void AddServerKeys(Config& config, ServerConfig* server) {
                      {Duration::zero(), std::chrono::hours(1)},
                      "How long a server that stops waits for running requests");
   config.Add("insecure", &server->insecure,
-             "Listen beyond loopback although there is neither TLS nor a secret");
+             "Without users or client certificates, admit other accounts and machines, too");
   config.Add("tikv_protocol", &server->tikv_protocol,
              "Also serve TiKV's clients, on the same port (from stage 3 on)");
   config.AddSize("memory_bytes", &server->memory_bytes, {0, kGiB << 10},

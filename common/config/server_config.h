@@ -32,7 +32,7 @@ struct ServerConfig {
   bool sync_writes = true;
   std::string log_level = "info";
   Duration shutdown_patience = std::chrono::seconds(10);
-  bool insecure = false;      // allows to listen beyond loopback without any protection
+  bool insecure = false;      // admits all callers if Security does not identify clients
   bool tikv_protocol = true;  // serves TiKV's clients, too, from stage 3 on
 
   // Security says who may use the server. docs/operate/security.md explains it. Empty paths are not
@@ -46,6 +46,11 @@ struct ServerConfig {
     std::string store_names;
     std::string secret_file;
     std::string users_file;
+    // Returns whether a client needs credentials, or else a role that the users file grants to all.
+    bool IdentifiesClients() const {
+      return !users_file.empty() || !client_names.empty() ||
+             (!ca.empty() && require_client_certificate);
+    }
     bool operator==(const Security&) const = default;
   } security;
 
@@ -104,7 +109,7 @@ struct ServerConfig {
     uint64_t tick_ms = 100;
     uint64_t election_ticks = 10;
     uint64_t heartbeat_ticks = 2;
-    bool lease = true;
+    bool lease = false;
     uint64_t log_entries_max = 50'000;
     uint64_t disk_reserve = 256 << 20;
     uint64_t snapshot_bytes_per_second = 32 << 20;

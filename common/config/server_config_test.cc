@@ -160,7 +160,7 @@ TEST(StageConfig, OfOneThatIsAloneHasNoCluster) {
             "there are settings of [cluster], but a server of stage 1 has no cluster; remove them, "
             "or use a server of stage 2");
   server.cluster = {};
-  server.raft.lease = false;
+  server.raft.lease = true;
   EXPECT_TRUE(Contains(MessageOf(CheckStageConfig(server, 1)), "settings of [raft]"));
 }
 
@@ -283,8 +283,15 @@ TEST(ServerConfig, NeedsProtectionBeyondLoopback) {
     server.listen = open;
     EXPECT_TRUE(Contains(MessageOf(CheckServerConfig(server)), "--insecure")) << open;
   }
-  server.security.secret_file = "secret";
-  EXPECT_TRUE(CheckServerConfig(server).ok());
+  const auto is_refused = [&] { return !CheckServerConfig(server).ok(); };
+  server.security.secret_file = "secret";  // It identifies only stores.
+  EXPECT_TRUE(is_refused());
+  server.security.ca = server.security.certificate = server.security.key = "file";
+  EXPECT_FALSE(is_refused());
+  server.security.require_client_certificate = false;
+  EXPECT_TRUE(is_refused());
+  server.security.users_file = "users";
+  EXPECT_FALSE(is_refused());
   EXPECT_TRUE(Contains(MessageOf(CheckStageConfig(server, 1)), "has no cluster"));
 }
 

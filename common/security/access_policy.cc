@@ -81,6 +81,13 @@ absl::Status AccessPolicy::Check(const Caller& caller, Role needed) const {
                    " has the role ", NameOf(user.role)));
 }
 
+bool AccessPolicy::HasCredentials(const Caller& caller) const {
+  if (!caller.names.empty()) return true;
+  if (caller.token.empty()) return false;
+  const std::string hash = HashOfToken(caller.token);
+  return hash == secret_hash_ || users_.by_token_hash.contains(hash);
+}
+
 Role AccessPolicy::RoleOfEveryone() const {
   if (has_users_ || !client_names_.empty()) return Role::kNone;
   return secret_hash_.empty() && store_names_.empty() ? Role::kStore : Role::kAdmin;

@@ -44,6 +44,9 @@ class AccessPolicy {
   // Errors: kUnauthenticated if the caller is unknown; kPermissionDenied if its role is lower.
   absl::Status Check(const Caller& caller, Role needed) const;
 
+  // Returns whether `caller` has a certificate, the secret, or the token of a user.
+  bool HasCredentials(const Caller& caller) const;
+
   // Returns the role that needs no check, because it is the same for all callers and all users.
   Role RoleOfEveryone() const;
 

@@ -55,6 +55,16 @@ TEST(AccessPolicy, GivesUsersTheirRoles) {
   EXPECT_EQ(HighestRole(policy, {.token = "b"}), Role::kNone);
 }
 
+TEST(AccessPolicy, TakesNoUnknownTokenForCredentials) {
+  AccessPolicy policy({.secret = "secret"});
+  EXPECT_TRUE(policy.HasCredentials({.token = "secret"}));
+  EXPECT_TRUE(policy.HasCredentials({.names = {"ann"}}));
+  EXPECT_FALSE(policy.HasCredentials({.token = "b"}));
+  EXPECT_FALSE(AccessPolicy({}).HasCredentials({}));
+  ASSERT_TRUE(policy.SetUsers("bob write " + HashOfToken("b")).ok());
+  EXPECT_TRUE(policy.HasCredentials({.token = "b"}));
+}
+
 TEST(AccessPolicy, RefusesOtherNamesThanTheAllowedOnes) {
   AccessPolicy policy({.store_names = {"store"}, .client_names = {"app"}});
   EXPECT_EQ(HighestRole(policy, {.names = {"app"}}), Role::kAdmin);

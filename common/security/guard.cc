@@ -11,6 +11,7 @@
 #include <grpcpp/security/server_credentials.h>
 #include <grpcpp/server_context.h>
 
+#include "common/base/address.h"
 #include "common/base/check.h"
 #include "common/base/log.h"
 #include "common/base/status.h"
@@ -129,11 +130,25 @@ Caller CallerOf(const grpc::CallbackServerContext& call, bool has_tls) {
   return caller;
 }
 
+// Returns whether the status port is meant only for this machine. A server in a container listens
+// on all addresses even then, but tells its clients the loopback address.
+bool HasLocalStatusPort(const ServerConfig& config) {
+  const auto is = [](const std::string& text, bool (Address::*kind)() const) {
+    const absl::StatusOr<Address> address = ParseAddress(text);
+    return address.ok() && ((*address).*kind)();
+  };
+  return is(config.status_listen, &Address::IsLoopback) ||
+         (is(config.listen, &Address::IsWildcard) && is(AddressOf(config), &Address::IsLoopback));
+}
+
 }  // namespace
 
-absl::StatusOr<std::shared_ptr<Guard>> Guard::Open(const ServerConfig::Security& settings) {
+absl::StatusOr<std::shared_ptr<Guard>> Guard::Open(const ServerConfig& config) {
+  const ServerConfig::Security& settings = config.security;
   auto guard = std::make_shared<Guard>();
   guard->settings_ = settings;
+  guard->checks_accounts_ = !settings.IdentifiesClients() && !config.insecure;
+  guard->has_local_pages_ = settings.ca.empty() && HasLocalStatusPort(config);
   AccessPolicy::Options options = {.store_names = ParseNames(settings.store_names),
                                    .client_names = ParseNames(settings.client_names)};
   if (!settings.secret_file.empty()) {
@@ -152,6 +167,10 @@ absl::StatusOr<std::shared_ptr<Guard>> Guard::Open(const ServerConfig::Security&
   const TlsFiles paths = guard->copy_ != nullptr ? guard->copy_->paths() : guard->TlsPaths();
   TKV_ASSIGN_OR_RETURN(guard->own_credentials_, Credentials::Load(paths, settings.secret_file));
   return guard;
+}
+
+bool Guard::HasCredentials(const grpc::CallbackServerContext& call) const {
+  return HasCredentials(CallerOf(call, !settings_.ca.empty()));
 }
 
 absl::Status Guard::Check(const grpc::CallbackServerContext& call, Role needed) const {

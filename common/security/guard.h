@@ -31,8 +31,17 @@ class Guard {
   // Creates a guard without TLS that admits every caller.
   Guard() = default;
 
-  // Reads the files that `settings` names. Errors: those of the files, naming the setting.
-  static absl::StatusOr<std::shared_ptr<Guard>> Open(const ServerConfig::Security& settings);
+  // Reads the files that [security] names. Errors: those of the files, naming the setting.
+  static absl::StatusOr<std::shared_ptr<Guard>> Open(const ServerConfig& config);
+
+  // Returns whether a caller needs credentials unless its connection passes CheckAccount() of
+  // accounts.h. The ports see to this, so Check() does not.
+  bool checks_accounts() const { return checks_accounts_; }
+  // Returns whether the status port has no TLS, and is meant only for this machine.
+  bool has_local_pages() const { return has_local_pages_; }
+  // See AccessPolicy::HasCredentials().
+  bool HasCredentials(const grpc::CallbackServerContext& call) const;
+  bool HasCredentials(const Caller& caller) const { return policy()->HasCredentials(caller); }
 
   // Returns OK if the caller has the role `needed`. Errors: those of AccessPolicy::Check().
   absl::Status Check(const grpc::CallbackServerContext& call, Role needed) const;
@@ -65,6 +74,8 @@ class Guard {
   std::shared_ptr<TlsCopy> copy_;  // has tls() for own_credentials_; may be null
   std::shared_ptr<const Credentials> own_credentials_;
   Role role_of_everyone_ = Role::kStore;
+  bool checks_accounts_ = false;
+  bool has_local_pages_ = false;
 
   Duration next_expiry_check_ = Duration::zero();
   std::optional<std::string> users_text_;  // what the policy was made from

@@ -6,7 +6,10 @@
 #include <limits>
 #include <utility>
 
+#include <grpcpp/ext/health_check_service_server_builder_option.h>
+#include <grpcpp/generic/async_generic_service.h>
 #include <grpcpp/health_check_service_interface.h>
+#include <grpcpp/impl/server_builder_option.h>
 #include <grpcpp/impl/service_type.h>
 #include <grpcpp/resource_quota.h>
 #include <grpcpp/server.h>
@@ -15,9 +18,11 @@
 #include "common/base/check.h"
 #include "common/base/replaceable.h"
 #include "common/base/status.h"
+#include "common/security/accounts.h"
 #include "common/security/guard.h"
 #include "common/server/connection_acceptor.h"
 #include "common/server/connection_watch.h"
+#include "common/server/refused_stream.h"
 #include "common/server/server.h"
 #include "common/transport/wire_bytes.h"
 #ifdef TINYKV_PRODUCT
@@ -66,6 +71,55 @@ void Configure(const ServerOptions& options, bool has_batches, grpc::ServerBuild
 #endif
 }
 
+// WithoutReflection removes the plugins that gRPC adds to every server.
+class WithoutReflection final : public grpc::ServerBuilderOption {
+ public:
+  void UpdateArguments(grpc::ChannelArguments*) override {}
+  void UpdatePlugins(std::vector<std::unique_ptr<grpc::ServerBuilderPlugin>>* plugins) override {
+    plugins->clear();
+  }
+};
+
+// OtherAccountsCalls answers the calls of other accounts that belong to no rpc.
+class OtherAccountsCalls final : public grpc::CallbackGenericService {
+ public:
+  explicit OtherAccountsCalls(const Guard& guard) : guard_(guard) {}
+
+  grpc::ServerGenericBidiReactor* CreateReactor(grpc::GenericCallbackServerContext* call) override {
+    if (guard_.HasCredentials(*call)) return CallbackGenericService::CreateReactor(call);
+    return new RefusedStream<grpc::ServerGenericBidiReactor>(OtherAccountError());
+  }
+
+ private:
+  const Guard& guard_;
+};
+
+// Entrance is a gRPC server that gets its connections from a port.
+struct Entrance {
+  void Open(grpc::ServerBuilder& builder, const Guard& guard) {
+    using ConnectionType = grpc::ServerBuilder::experimental_type::ExternalConnectionType;
+    connections = builder.experimental().AddExternalConnectionAcceptor(
+        ConnectionType::FROM_FD, guard.MakeServerCredentials());
+    for (const auto& service : services) builder.RegisterService(service.get());
+    server = builder.BuildAndStart();
+    TKV_CHECK(server != nullptr);
+  }
+
+  void Take(int socket) const {
+    grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
+    connection.fd = socket;
+    connection.listener_fd = socket;  // Newer versions of gRPC refuse a connection without one.
+    connections->HandleNewConnection(&connection);
+  }
+
+  std::vector<std::unique_ptr<grpc::Service>> services;
+  std::unique_ptr<grpc::CallbackGenericService> other_calls;  // may be null
+  std::unique_ptr<grpc::Server> server;                       // null before Open()
+  std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> connections;
+};
+
+// GrpcPort passes the connections of other accounts to a second gRPC server, which asks for
+// credentials. So the verdict belongs to the connection itself, and costs a request nothing.
 class GrpcPort final : public Port {
  public:
   GrpcPort(std::string address, std::unique_ptr<ConnectionAcceptor> acceptor)
@@ -75,46 +129,52 @@ class GrpcPort final : public Port {
 
   void Serve(std::vector<Rpc> rpcs, const ServerOptions& options, CallRules& rules,
              ConnectionWatch& watch) override {
+    if (rules.guard.checks_accounts()) OpenForOtherAccounts(rpcs, options, rules);
     grpc::ServerBuilder builder;
     Configure(options, std::ranges::any_of(rpcs, &Rpc::carries_batches), builder);
-    using ConnectionType = grpc::ServerBuilder::experimental_type::ExternalConnectionType;
-    auto connections = builder.experimental().AddExternalConnectionAcceptor(
-        ConnectionType::FROM_FD, rules.guard.MakeServerCredentials());
-    services_ = MakeServices(std::move(rpcs), rules);
-    for (const auto& service : services_) builder.RegisterService(service.get());
+    main_.services = MakeServices(std::move(rpcs), rules);
 #ifdef TINYKV_PRODUCT
-    unknown_calls_.unavailable_reason = options.unavailable_reason;
-    builder.RegisterCallbackGenericService(&unknown_calls_);
+    auto unknown_calls = std::make_unique<UnknownCalls>();
+    unknown_calls->unavailable_reason = options.unavailable_reason;
+    builder.RegisterCallbackGenericService(unknown_calls.get());
+    main_.other_calls = std::move(unknown_calls);
 #endif
-    server_ = builder.BuildAndStart();
-    TKV_CHECK(server_ != nullptr);
-    server_->GetHealthCheckService()->SetServingStatus(kServiceName, true);
+    main_.Open(builder, rules.guard);
+    main_.server->GetHealthCheckService()->SetServingStatus(kServiceName, true);
     const ConnectionLimits limits = {.connections_max = options.connections_max,
                                      .send_timeout = options.keepalive_timeout};
-    acceptor_->Start(limits, [&watch, connections = std::move(connections)](int socket) {
+    acceptor_->Start(limits, [this, &watch](int socket) {
       if (!watch.Admits(socket)) return static_cast<void>(close(socket));
-      grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
-      connection.fd = socket;
-      connection.listener_fd = socket;  // Newer versions of gRPC refuse a connection without one.
-      connections->HandleNewConnection(&connection);
+      const bool is_trusted = others_.server == nullptr || CheckAccount(socket).ok();
+      (is_trusted ? main_ : others_).Take(socket);
     });
   }
 
   void SetServing(bool serving) override {
-    server_->GetHealthCheckService()->SetServingStatus(serving);
+    main_.server->GetHealthCheckService()->SetServingStatus(serving);
   }
   void StopAccepting() override { acceptor_.reset(); }
   void Shutdown(std::chrono::system_clock::time_point deadline) override {
-    server_->Shutdown(deadline);
+    main_.server->Shutdown(deadline);
+    if (others_.server != nullptr) others_.server->Shutdown(deadline);
   }
 
  private:
+  void OpenForOtherAccounts(const std::vector<Rpc>& rpcs, const ServerOptions& options,
+                            CallRules& rules) {
+    grpc::ServerBuilder builder;
+    Configure(options, std::ranges::any_of(rpcs, &Rpc::carries_batches), builder);
+    builder.SetOption(std::make_unique<grpc::HealthCheckServiceServerBuilderOption>(nullptr));
+    builder.SetOption(std::make_unique<WithoutReflection>());
+    others_.services = MakeServices(rpcs, rules, /*for_other_accounts=*/true);
+    others_.other_calls = std::make_unique<OtherAccountsCalls>(rules.guard);
+    builder.RegisterCallbackGenericService(others_.other_calls.get());
+    others_.Open(builder, rules.guard);
+  }
+
   const std::string address_;
-  std::vector<std::unique_ptr<grpc::Service>> services_;
-#ifdef TINYKV_PRODUCT
-  UnknownCalls unknown_calls_;
-#endif
-  std::unique_ptr<grpc::Server> server_;
+  Entrance main_;
+  Entrance others_;
   std::unique_ptr<ConnectionAcceptor> acceptor_;
 };
 

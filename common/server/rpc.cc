@@ -13,9 +13,12 @@
 
 #include "common/base/check.h"
 #include "common/base/status.h"
+#include "common/security/accounts.h"
 #include "common/security/guard.h"
+#include "common/server/refused_stream.h"
 #include "common/storage/region_error.h"
 #include "common/transport/wire_bytes.h"
+#include "proto/kvrpcpb.pb.h"
 #ifdef TINYKV_PRODUCT
 #include "common/server/product/gzip.h"
 #endif
@@ -27,14 +30,18 @@ using Bytes = grpc::ByteBuffer;
 using CallContext = grpc::CallbackServerContext;
 using MessageTraits = grpc::SerializationTraits<google::protobuf::Message>;
 
-// Refused is a stream that the server refuses immediately. It deletes itself when gRPC has finished
-// with it.
-template <typename Reactor>
-class Refused final : public Reactor {
- public:
-  explicit Refused(const absl::Status& status) { this->Finish(ToGrpc(status)); }
-  void OnDone() override { delete this; }
-};
+// Returns OK unless the context of `request` names another cluster than `own`, or asks for it.
+absl::Status CheckClusterOf(const google::protobuf::Message& request, uint64_t own) {
+  const auto* const field = request.GetDescriptor()->FindFieldByName("context");
+  if (field == nullptr || field->message_type() != kvrpcpb::Context::descriptor()) {
+    return absl::OkStatus();
+  }
+  const auto& context =
+      static_cast<const kvrpcpb::Context&>(request.GetReflection()->GetMessage(request, field));
+  const uint64_t meant = context.cluster_id();
+  if (meant == own || (meant == 0 && !context.asks_for_cluster())) return absl::OkStatus();
+  return ForeignCluster({.meant = meant, .actual = own});
+}
 
 // GrpcCall is a unary call of gRPC, which releases it after the response is sent.
 class GrpcCall final : public UnaryCall, public grpc::MessageHolder<Bytes, Bytes> {
@@ -67,7 +74,8 @@ class GrpcCall final : public UnaryCall, public grpc::MessageHolder<Bytes, Bytes
 // gRPC generates.
 class RpcService final : public grpc::Service, private grpc::MessageAllocator<Bytes, Bytes> {
  public:
-  explicit RpcService(CallRules& rules) : rules_(rules) {}
+  RpcService(CallRules& rules, bool for_other_accounts)
+      : rules_(rules), for_other_accounts_(for_other_accounts) {}
 
   void Add(Rpc added) {
     const Rpc& rpc = rpcs_.emplace_back(std::move(added));
@@ -77,12 +85,21 @@ class RpcService final : public grpc::Service, private grpc::MessageAllocator<By
  private:
   using Method = grpc::internal::RpcMethod;
 
+  bool LacksCredentials(const CallContext& context) const {
+    return for_other_accounts_ && !rules_.guard.HasCredentials(context);
+  }
+
+  absl::Status AdmitStream(const CallContext& context, Role role) const {
+    return LacksCredentials(context) ? OtherAccountError() : rules_.guard.Check(context, role);
+  }
+
   void Register(const Rpc& rpc, const Rpc::Unary& serve) {
     auto handler = std::make_unique<grpc::internal::CallbackUnaryHandler<Bytes, Bytes>>(
         [&, this](CallContext* context, const Bytes*, Bytes*) {
           auto& call = *static_cast<GrpcCall*>(context->GetRpcAllocatorState());
           grpc::ServerUnaryReactor* const reactor = call.Begin(*context);
-          absl::Status admitted = call.Admit(rpc.role);
+          absl::Status admitted =
+              LacksCredentials(*context) ? OtherAccountError() : call.Admit(rpc.role);
           if (admitted.ok()) admitted = call.Expand(rules_);
           if (admitted.ok()) {
             serve(call);
@@ -99,9 +116,9 @@ class RpcService final : public grpc::Service, private grpc::MessageAllocator<By
     using Reactor = grpc::ServerReadReactor<Bytes>;
     const auto open = [&, this](CallContext* context, Bytes* response) -> Reactor* {
       *response = ToByteBuffer("");
-      const absl::Status admitted = rules_.guard.Check(*context, rpc.role);
+      const absl::Status admitted = AdmitStream(*context, rpc.role);
       const absl::StatusOr<Reactor*> stream = admitted.ok() ? serve(*context) : admitted;
-      return stream.ok() ? *stream : new Refused<Reactor>(stream.status());
+      return stream.ok() ? *stream : new RefusedStream<Reactor>(stream.status());
     };
     AddHandler(
         rpc, Method::CLIENT_STREAMING,
@@ -110,8 +127,9 @@ class RpcService final : public grpc::Service, private grpc::MessageAllocator<By
 
   void Register(const Rpc& rpc, const Rpc::Stream& serve) {
     const auto open = [&, this](CallContext* context) -> Rpc::StreamReactor* {
-      const absl::Status admitted = rules_.guard.Check(*context, rpc.role);
-      return admitted.ok() ? serve(*context, rules_) : new Refused<Rpc::StreamReactor>(admitted);
+      const absl::Status admitted = AdmitStream(*context, rpc.role);
+      return admitted.ok() ? serve(*context, rules_)
+                           : new RefusedStream<Rpc::StreamReactor>(admitted);
     };
     AddHandler(rpc, Method::BIDI_STREAMING,
                std::make_unique<grpc::internal::CallbackBidiHandler<Bytes, Bytes>>(open));
@@ -126,6 +144,7 @@ class RpcService final : public grpc::Service, private grpc::MessageAllocator<By
   grpc::MessageHolder<Bytes, Bytes>* AllocateMessages() override { return new GrpcCall(rules_); }
 
   CallRules& rules_;
+  const bool for_other_accounts_;
   std::deque<Rpc> rpcs_;  // Their addresses must not change.
 };
 
@@ -144,6 +163,7 @@ absl::Status UnaryCall::Admit(Role role) const {
 absl::Status UnaryCall::Parse(google::protobuf::Message& request) {
   const bool is_small = request_bytes_.Length() <= MemoryBudget::kSmallBytes;
   TKV_RETURN_IF_ERROR(ParseMessage(request_bytes_, request));
+  if (rules_.cluster_id) TKV_RETURN_IF_ERROR(CheckClusterOf(request, *rules_.cluster_id));
   if (translation_ != nullptr) translation_->request(request);
   // A request with many short fields needs much more memory than its bytes.
   if (is_small || rules_.requests.Reserve(request.SpaceUsedLong(), nullptr, request_memory_)) {
@@ -239,11 +259,12 @@ void SerializeMessage(const google::protobuf::Message& message, grpc::ByteBuffer
   grpc::ByteBuffer(&whole, 1).Swap(&bytes);
 }
 
-std::vector<std::unique_ptr<grpc::Service>> MakeServices(std::vector<Rpc> rpcs, CallRules& rules) {
+std::vector<std::unique_ptr<grpc::Service>> MakeServices(std::vector<Rpc> rpcs, CallRules& rules,
+                                                         bool for_other_accounts) {
   std::map<std::string, std::unique_ptr<RpcService>> by_name;
   for (Rpc& rpc : rpcs) {
     auto& service = by_name[rpc.path.substr(0, rpc.path.rfind('/'))];
-    if (service == nullptr) service = std::make_unique<RpcService>(rules);
+    if (service == nullptr) service = std::make_unique<RpcService>(rules, for_other_accounts);
     service->Add(std::move(rpc));
   }
   std::vector<std::unique_ptr<grpc::Service>> services;

@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -37,7 +38,8 @@ struct CallRules {
   MemoryBudget responses;      // that are being sent
   std::string data_directory;  // Clients do not see this path in errors. It may be empty.
   uint64_t request_bytes_max = ~uint64_t{0};
-  Admission* admission = nullptr;  // If it is null, each request starts at once.
+  Admission* admission = nullptr;                     // If it is null, each request starts at once.
+  std::optional<uint64_t> cluster_id = std::nullopt;  // See Server::SetCluster().
 };
 
 // UnaryCall is a call with one request and one response. It is a call of gRPC, or one of many in a
@@ -65,8 +67,8 @@ class UnaryCall {
   // `translation` must outlive the call.
   void Translate(const Translation& translation) { translation_ = &translation; }
 
-  // Parses the request. Errors: kInvalidArgument if it is malformed; "server is busy" if the
-  // running requests use up the memory.
+  // Parses the request. Errors: kInvalidArgument if it is malformed; ForeignCluster() if its
+  // context is not for this cluster; "server is busy" if the running requests use up the memory.
   absl::Status Parse(google::protobuf::Message& request);
 
   // These pass the call to the methods of Admission.
@@ -129,7 +131,9 @@ absl::Status ParseMessage(grpc::ByteBuffer& bytes, google::protobuf::Message& me
 void SerializeMessage(const google::protobuf::Message& message, grpc::ByteBuffer& bytes);
 
 // Returns the services that `rpcs` belong to. They refuse callers that lack the role of an rpc.
-// `rules` must outlive them.
-std::vector<std::unique_ptr<grpc::Service>> MakeServices(std::vector<Rpc> rpcs, CallRules& rules);
+// If they are `for_other_accounts`, they also refuse callers without credentials. `rules` must
+// outlive them.
+std::vector<std::unique_ptr<grpc::Service>> MakeServices(std::vector<Rpc> rpcs, CallRules& rules,
+                                                         bool for_other_accounts = false);
 
 }  // namespace tinykv

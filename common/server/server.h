@@ -6,7 +6,8 @@
 // an actor.
 //
 // The server also provides gRPC health checks (overall and by service name) and server reflection,
-// so generic clients work without proto files. These two need no role.
+// so generic clients work without proto files. These two need no role, but an account that the
+// guard admits.
 //
 // Thread-safety: call Start() and Shutdown() from one thread. The comments of the other methods say
 // whether they are safe.
@@ -137,6 +138,10 @@ class Server {
   // Adds a port that is `offset` above that of clients. At the start, `adapt` gets a copy of each
   // added rpc, may change it, and returns whether the port serves it. REQUIRES: not started.
   void AddPort(uint64_t offset, std::function<bool(Rpc&)> adapt);
+
+  // Makes all rpcs refuse the requests whose context names another cluster than `id`, which is 0 if
+  // the server belongs to none. REQUIRES: not started.
+  void SetCluster(uint64_t id);
 
   const ServerOptions& options() const;
 

@@ -360,7 +360,7 @@ int RunUntilStopped(const ServerProgram& program, int argc, char** argv) {
   const auto action = ReadConfig(program, argc, argv, &config);
   if (!action.ok()) return Fail(program, action.status(), 2);
   if (*action != ProgramAction::kRun && *action != ProgramAction::kCheckConfig) return 0;
-  const auto guard = Guard::Open(config.security);
+  const auto guard = Guard::Open(config);
   if (!guard.ok()) return Fail(program, guard.status(), 2);
   if (*action == ProgramAction::kCheckConfig) return 0;
 
@@ -415,7 +415,7 @@ absl::Status WaitForOthers(const Server& server, std::string_view event, const a
 
 absl::StatusOr<RunningServer*> RunningServer::Start(const ServerProgram& program,
                                                     const ServerConfig& config) {
-  TKV_ASSIGN_OR_RETURN(const std::shared_ptr<Guard> guard, Guard::Open({}));
+  TKV_ASSIGN_OR_RETURN(const std::shared_ptr<Guard> guard, Guard::Open(config));
   auto process =
       std::make_unique<Process>(program, config, guard, std::make_shared<StatusServer>(guard));
   const absl::Status status = process->Open();

@@ -119,8 +119,8 @@ absl::Status WaitForOthers(const Server& server, std::string_view event, const a
 // Thread-safety: none.
 class RunningServer {
  public:
-  // Starts a server without TLS and roles, which runs until the process ends. `program` and
-  // `config` must live as long. Errors: the reason why it cannot start, with what to do.
+  // Starts a server that runs until the process ends. `program` and `config` must live as long.
+  // Errors: the reason why it cannot start, with what to do.
   static absl::StatusOr<RunningServer*> Start(const ServerProgram& program,
                                               const ServerConfig& config);
   virtual ~RunningServer() = default;

@@ -8,14 +8,17 @@
 #include <string_view>
 #include <utility>
 
+#include <arpa/inet.h>
 #include <gnutls/gnutls.h>
 #include <gnutls/x509.h>
 #include <microhttpd.h>
 #include <unistd.h>
 #include <nlohmann/json.hpp>
 
+#include "absl/strings/ascii.h"
 #include "common/base/replaceable.h"
 #include "common/base/status.h"
+#include "common/security/accounts.h"
 #include "common/security/guard.h"
 #include "common/server/connection_acceptor.h"
 #include "common/server/status_page.h"
@@ -45,6 +48,8 @@ MHD_Result SendPage(MHD_Connection* connection, unsigned code, const std::string
   MHD_add_response_header(response, "Connection", "close");
   // Data of clients may look like HTML. A browser must not guess that it is.
   MHD_add_response_header(response, "X-Content-Type-Options", "nosniff");
+  // A browser also keeps the page away from the pages of other sites.
+  MHD_add_response_header(response, "Cross-Origin-Resource-Policy", "same-origin");
   if (code == MHD_HTTP_UNAUTHORIZED) {
     MHD_add_response_header(response, "WWW-Authenticate", "Basic realm=\"TinyKV\"");
   }
@@ -89,13 +94,42 @@ std::vector<std::string> NamesIn(const gnutls_datum_t& encoded) {
   return names;
 }
 
+// Checks that a request does not come from a page of another site. Such a site can make its own
+// name lead to the loopback address, but the browser then sends this name. The port may be any,
+// because a container or SSH may forward it.
+absl::Status CheckHostName(MHD_Connection* connection) {
+  const char* header = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Host");
+  if (header == nullptr) return absl::OkStatus();  // Browsers always send one.
+  const std::string text = absl::AsciiStrToLower(header);
+  const bool is_ipv6 = text.starts_with('[');
+  const std::string host =
+      is_ipv6 ? text.substr(1, text.find(']') - 1) : text.substr(0, text.find(':'));
+  in6_addr number = {};
+  if (host == "localhost" || inet_pton(is_ipv6 ? AF_INET6 : AF_INET, host.c_str(), &number) == 1) {
+    return absl::OkStatus();
+  }
+  return MakeStatus(absl::StatusCode::kPermissionDenied,
+                    "this server does not answer to that host name; use localhost or an IP "
+                    "address in the URL");
+}
+
+// Checks the role of a caller, and where it is if it has no credentials.
+absl::Status CheckReader(const Guard& guard, const Caller& caller, MHD_Connection* connection) {
+  TKV_RETURN_IF_ERROR(guard.Check(caller, Role::kRead));
+  if (guard.HasCredentials(caller)) return absl::OkStatus();
+  if (guard.has_local_pages()) TKV_RETURN_IF_ERROR(CheckHostName(connection));
+  if (!guard.checks_accounts()) return absl::OkStatus();
+  const auto* info = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD);
+  return CheckAccount(info != nullptr ? info->connect_fd : -1);
+}
+
 // Checks the certificate and the token of a request. The library asks clients for a certificate,
 // but does not verify it.
 absl::Status CheckCaller(const Guard& guard, MHD_Connection* connection) {
   Caller caller = {.token = TokenOf(connection)};
   const auto* info = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_GNUTLS_SESSION);
   const auto session = static_cast<gnutls_session_t>(info != nullptr ? info->tls_session : nullptr);
-  if (session == nullptr) return guard.Check(caller, Role::kRead);
+  if (session == nullptr) return CheckReader(guard, caller, connection);
   unsigned count = 0;
   const gnutls_datum_t* chain = gnutls_certificate_get_peers(session, &count);
   unsigned faults = 0;
@@ -105,7 +139,7 @@ absl::Status CheckCaller(const Guard& guard, MHD_Connection* connection) {
     return MakeStatus(absl::StatusCode::kPermissionDenied,
                       "the client needs a valid certificate that the server's CA has signed");
   }
-  return guard.Check(caller, Role::kRead);
+  return CheckReader(guard, caller, connection);
 }
 
 }  // namespace

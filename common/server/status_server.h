@@ -9,7 +9,8 @@
 // A program can add other pages.
 //
 // It uses TLS if the gRPC server does, and its callers need the role read. A browser sends a token
-// as the password. The last two pages are probes for a supervisor, and everyone may read them.
+// as the password. A caller without credentials also needs an account and a host name that the
+// guard admits. The last two pages are probes for a supervisor, and everyone may read them.
 //
 // It has its own threads, so it also answers when the gRPC server is overloaded.
 //

@@ -15,6 +15,7 @@
 #include "common/base/address.h"
 #include "common/base/status.h"
 #include "common/base/text_test_util.h"
+#include "common/security/guard.h"
 
 namespace tinykv {
 namespace {
@@ -158,6 +159,34 @@ TEST_F(StatusServerTest, AnswersAndStopsWhileAnotherHostHasManySlowRequests) {
   while (slow.size() < 100) slow.push_back(Begin("GET /sta", "127.0.0.2"));
   EXPECT_TRUE(Get("/status"));
   server_.Stop();
+}
+
+// Returns the HTTP status of `path` for a request with the header Host.
+int StatusForHost(const ServerConfig& config, const char* host, const char* path = "/metrics") {
+  const Metrics metrics;
+  StatusServer server([] { return nlohmann::json(); }, metrics, Guard::Open(config).value());
+  EXPECT_TRUE(server.Start("127.0.0.1:0").ok());
+  const auto response = httplib::Client("http://" + server.address()).Get(path, {{"Host", host}});
+  return response ? response->status : 0;
+}
+
+TEST(StatusServer, RefusesTheNamesOfOtherSitesIfItIsMeantForThisMachine) {
+  ServerConfig config;
+  for (const char* host : {"127.0.0.1:1", "LocalHost", "localhost:8080", "[::1]:1"}) {
+    EXPECT_EQ(StatusForHost(config, host), 200) << host;
+  }
+  for (const char* host : {"a.example", "127.0.0.1.example:1", "localhost.example", "[a]"}) {
+    EXPECT_EQ(StatusForHost(config, host), 403) << host;
+  }
+  EXPECT_EQ(StatusForHost(config, "a.example", "/livez"), 200);
+
+  config.insecure = true;
+  config.listen = "0.0.0.0:1";
+  config.status_listen = "0.0.0.0:2";
+  config.cluster.address = "127.0.0.1:1";  // as in the compose file
+  EXPECT_EQ(StatusForHost(config, "db1:2"), 403);
+  config.cluster.address = "db1:1";
+  EXPECT_EQ(StatusForHost(config, "db1:2"), 200);
 }
 
 TEST(StatusServer, StopsRightAfterItsStartAndBeforeIt) {

@@ -22,6 +22,9 @@ services:
       context: ../..
       dockerfile: tools/packaging/Dockerfile
     entrypoint: [sleep, infinity]
+    labels:
+      tinykv.admit-all-accounts: >-
+        ${TINYKV_ADMIT_ALL_ACCOUNTS:?every account of this machine could read and change all data; set this variable to yes if you agree}
     init: true
     restart: unless-stopped
     ports:

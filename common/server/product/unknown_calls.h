@@ -9,7 +9,9 @@
 
 #include <grpcpp/generic/async_generic_service.h>
 
+#include "common/base/status.h"
 #include "common/base/strings.h"
+#include "common/server/refused_stream.h"
 
 namespace tinykv {
 
@@ -17,21 +19,16 @@ class UnknownCalls final : public grpc::CallbackGenericService {
  public:
   grpc::ServerGenericBidiReactor* CreateReactor(
       grpc::GenericCallbackServerContext* context) override {
-    if (!unavailable_reason.empty()) return new Refusal({grpc::UNAVAILABLE, unavailable_reason});
+    using Refusal = RefusedStream<grpc::ServerGenericBidiReactor>;
+    if (!unavailable_reason.empty()) return new Refusal(Unavailable(unavailable_reason));
     const std::string& path = context->method();
-    return new Refusal({grpc::UNIMPLEMENTED, Concat("this TinyKV server lacks the call ",
-                                                    Quote(path), AdviceFor(path))});
+    return new Refusal(
+        Unimplemented("this TinyKV server lacks the call ", Quote(path), AdviceFor(path)));
   }
 
   std::string unavailable_reason;  // See ServerOptions. Set it before the first call.
 
  private:
-  class Refusal final : public grpc::ServerGenericBidiReactor {
-   public:
-    explicit Refusal(const grpc::Status& status) { Finish(status); }
-    void OnDone() override { delete this; }
-  };
-
   static std::string_view AdviceFor(std::string_view path) {
     const auto has = [path](std::string_view part) { return path.find(part) != path.npos; };
     if (has("Keyspace") || has("SafePointV2")) {

@@ -122,10 +122,10 @@ class BatchCommands : public testing::Test {
     TKV_CHECK(WriteFileAtomically(PosixFileSystem(), users,
                                   Concat("reader read ", HashOfToken(kReaderToken), '\n'))
                   .ok());
-    ServerConfig::Security security;
-    security.users_file = users;
+    ServerConfig config;
+    config.security.users_file = users;
     return {.listen = "127.0.0.1:0",
-            .guard = Guard::Open(security).value(),
+            .guard = Guard::Open(config).value(),
             .buffer_bytes_max = 32 << 20,
             .response_timeout = {}};
   }

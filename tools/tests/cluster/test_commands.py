@@ -89,6 +89,11 @@ class ClusterTest(RunningTest):
         self.assertIn(f"http://{self.options.status_listen}/", text)
         self.assertEqual(text.count(f"tinykv-ctl --address {self.options.listen} "), 3)
 
+    def test_other_accounts_cannot_read_the_logs(self) -> None:
+        self.workspace.state.mkdir(mode=0o755, exist_ok=True)
+        with state.lock(self.workspace):
+            self.assertEqual(self.workspace.state.stat().st_mode & 0o777, 0o700)
+
     def test_commands_to_try_need_no_address_inside_the_checkout(self) -> None:
         folder = self.root / "deep" / "inside"
         folder.mkdir(parents=True)

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import http.client
 import json
+import os
+import socket
 import threading
+from unittest import mock
 
 from tinykv.console import Failure, UsageError
 from tinykv.play import command, opening
 from tinykv.play.core import TARGET, Core
-from tinykv.play.server import SCRIPT_BYTES_MAX, Server
+from tinykv.play.server import SCRIPT_BYTES_MAX, Server, owner_of
 from tinykv.workspace import here
 
 from ..helpers import ScratchTest
@@ -46,6 +49,18 @@ class ServerTest(ScratchTest):
         self.assertEqual(self.ask("/", Host="other.example")[0], 403)
         self.assertEqual(self.ask("/frame", b"", Origin="http://other.example")[0], 403)
         self.assertEqual(self.ask("/index.html", Sec_Fetch_Site="cross-site")[0], 403)
+
+    def test_refuses_other_accounts(self) -> None:
+        with mock.patch("tinykv.play.server.owner_of", return_value=os.geteuid() + 1):
+            self.assertEqual(self.ask("/")[0], 403)
+            self.assertIn(b"another account", self.ask("/frame", b"")[1])
+
+    def test_a_closed_socket_has_no_owner(self) -> None:
+        with socket.create_server(("127.0.0.1", 0)) as listener:
+            with socket.create_connection(listener.getsockname()) as client:
+                ends = client.getsockname(), listener.getsockname()
+                self.assertEqual(owner_of(*ends), os.geteuid())
+            self.assertIsNone(owner_of(*ends))
 
     def test_refuses_wrong_sizes(self) -> None:
         self.assertEqual(self.ask("/frame", b"", Content_Length=str(SCRIPT_BYTES_MAX + 1))[0], 413)

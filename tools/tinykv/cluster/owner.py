@@ -27,7 +27,7 @@ def check(data: Path, solution: str) -> None:
     owner = os.fsdecode(file.read_bytes()).removesuffix("\n") if file.is_file() else ""
     if owner == solution or not has_data(data):
         return
-    remedy = f", or add --solution {solutions.text_of(owner)}" if owner and not solution else ""
+    remedy = f", or add {solutions.flags_of(owner)}" if owner and not solution else ""
     raise Failure(
         f"the data in {shown(data)} belongs to {solutions.described(owner)}, and not to "
         f"{solutions.described(solution)}; choose another folder with --data{remedy}"
@@ -37,7 +37,7 @@ def check(data: Path, solution: str) -> None:
 def remember(data: Path, solution: str) -> None:
     """Saves whose data the folder has. REQUIRES: check() has passed."""
     if solution:
-        data.mkdir(parents=True, exist_ok=True)
+        data.mkdir(mode=0o700, parents=True, exist_ok=True)
         (data / FILE).write_bytes(os.fsencode(solution) + b"\n")
     elif (data / FILE).is_file():
         (data / FILE).unlink()

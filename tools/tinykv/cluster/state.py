@@ -138,6 +138,8 @@ def remove(workspace: Workspace) -> None:
 def lock(workspace: Workspace) -> Iterator[None]:
     """Waits until no other `up` or `down` runs in this checkout, then holds the lock."""
     workspace.state.mkdir(parents=True, exist_ok=True)
+    if workspace.state.stat().st_uid == os.geteuid():
+        workspace.state.chmod(0o700)  # It has the logs and the settings of the servers.
     with open(workspace.state / "lock", "w", encoding="utf-8") as file:
         try:
             fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import contextlib
 import json
+import os
+import socket
+import sys
 import threading
 from collections.abc import Callable, Mapping
 from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from pathlib import PurePosixPath
+from pathlib import Path, PurePosixPath
 from typing import Any
 
 HOST = "127.0.0.1"
@@ -20,6 +23,24 @@ POLICY = "default-src 'self'; img-src data:; frame-ancestors 'none'; form-action
 
 # An action gets the body of a POST request, and returns the answer.
 Action = Callable[[bytes], Mapping[str, Any]]
+
+
+def owner_of(client: tuple[str, int], server: tuple[str, int]) -> int | None:
+    """Returns the user who has the client's end of a connection open on this machine."""
+    # An IPv6 socket can connect to an IPv4 address, too.
+    for table, prefix in (("tcp", b""), ("tcp6", bytes(10) + b"\xff\xff")):
+        ends = []
+        for host, port in (client, server):
+            packed = prefix + socket.inet_aton(host)
+            words = (packed[at : at + 4] for at in range(0, len(packed), 4))
+            digits = "".join(f"{int.from_bytes(word, sys.byteorder):08X}" for word in words)
+            ends.append(f"{digits}:{port:04X}")
+        file = Path("/proc/net", table)
+        for fields in map(str.split, file.read_text().splitlines() if file.exists() else []):
+            # A closed socket has no inode, and may seem to belong to root.
+            if fields[1:3] == ends and fields[9] != "0":
+                return int(fields[7])
+    return None
 
 
 class Server(ThreadingHTTPServer):
@@ -61,8 +82,8 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         name = self.path.partition("?")[0].removeprefix("/") or "index.html"
-        if not self.is_from_own_page():
-            self.send_error(HTTPStatus.FORBIDDEN)
+        if refusal := self.refusal():
+            self.send_error(HTTPStatus.FORBIDDEN, refusal)
         elif name not in self.server.files:
             self.send_error(HTTPStatus.NOT_FOUND)
         else:
@@ -71,8 +92,8 @@ class Handler(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         action = self.server.actions.get(self.path.removeprefix("/"))
         length = self.headers.get("Content-Length", "")
-        if not self.is_from_own_page():
-            self.send_error(HTTPStatus.FORBIDDEN)
+        if refusal := self.refusal():
+            self.send_error(HTTPStatus.FORBIDDEN, refusal)
         elif action is None:
             self.send_error(HTTPStatus.NOT_FOUND)
         elif not length.isdecimal():
@@ -84,6 +105,14 @@ class Handler(BaseHTTPRequestHandler):
             with self.server.turn:
                 answer = action(body)
             self.answer("application/json", json.dumps(answer).encode())
+
+    def refusal(self) -> str:
+        """Returns why the request is refused, or ""."""
+        if not self.is_from_own_page():
+            return f"Open {self.server.address} itself"
+        if owner_of(self.client_address, self.connection.getsockname()) not in (0, os.geteuid()):
+            return "This page belongs to another account; run ./tinykv play yourself"
+        return ""
 
     def is_from_own_page(self) -> bool:
         """Returns false for requests of other sites, also if their name leads to loopback.

@@ -10,7 +10,7 @@ ROOT = here().root
 FILES = listed(here())
 PAGES = [name for name in FILES if name.endswith(".md")]
 # Messages of the servers and of tinykv-ctl name these. Each only leads to a page in operate/.
-POINTERS = ["docs/backup.md", "docs/operating.md", "docs/recovery.md", "docs/security.md"]
+POINTERS = ["docs/backup.md", "docs/operating.md", "docs/recovery.md"]
 
 
 def prose_of(path):
