@@ -116,8 +116,9 @@ class ServedRegistrar final : public SchedulerCare {
   absl::Status CheckFormatLevel(uint32_t level, std::string_view feature) const override {
     if (level <= format_level() || config_.memory != nullptr) return absl::OkStatus();
     // Only the leader knows the level. Another member must get as far as naming the leader.
-    if (level <= closed_level_ && !scheduler_->IsActive()) return absl::OkStatus();
-    return LevelError(level, feature, level <= registrar_.expected_level());
+    const bool leads = scheduler_->IsActive();
+    if (level <= (leads ? format_level() : closed_level_.load())) return absl::OkStatus();
+    return LevelError(level, feature, leads || level > self_.format_level_max());
   }
   scheduler::SafePointOfLeader safe_point_of_leader() override {
     return [this] { return ranges::AskLeaderForSafePoint(*scheduler_, actor_, *caller_); };
@@ -247,8 +248,7 @@ class ServedRegistrar final : public SchedulerCare {
       board_.SetProblems(problems);
       NoteBackups(leadership.get());
     });
-    asking.PostAfter(registrar_.is_rising() ? Duration(kRisingInterval) : kMemberInterval,
-                     [this, &asking] { AskMembers(asking); });
+    asking.PostAfter(kMemberInterval, [this, &asking] { AskMembers(asking); });
   }
 
   // Runs on the actor. `leadership` is null unless this member leads.
@@ -306,7 +306,8 @@ std::unique_ptr<SchedulerCare> MakeSchedulerCare(const ServerConfig& config, Exe
   const care::Registrar::Options options = {
       .seed = seed,
       .format_level_max = static_cast<uint32_t>(config.scheduler.format_level_max),
-      .has_stores = has_stores && config.memory == nullptr};
+      .has_stores = has_stores && config.memory == nullptr,
+      .has_directory = config.memory == nullptr};
   return std::make_unique<care::ServedRegistrar>(config, actor, clock, options);
 }
 

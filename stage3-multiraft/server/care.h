@@ -78,8 +78,8 @@ class StoreCare {
   virtual uint32_t format_level() const { return 1; }
   virtual uint32_t format_level_max() const { return 0; }
   // Returns OK if the store may write the records of a level. Data in memory needs no level.
-  // Errors: "server is busy" if the level is about to rise; kFailedPrecondition, naming the
-  // feature.
+  // Errors: "server is busy" until the store has learned the level; kFailedPrecondition, naming
+  // the feature.
   virtual absl::Status CheckFormatLevel(uint32_t /*level*/, std::string_view /*feature*/) const {
     return absl::OkStatus();
   }

@@ -68,10 +68,11 @@ schedulerpb::StoreStats MeasureDisk(const ServerConfig& config) {
 }
 
 // Returns the record of this store, without its id.
-metapb::Store RecordOf(const ServerConfig& config) {
+metapb::Store RecordOf(const ServerConfig& config, const StoreCare& care) {
   metapb::Store store;
   store.set_address(AddressOf(config));
   store.set_location(config.cluster.location);
+  store.set_format_level_max(care.format_level_max());
   return store;
 }
 
@@ -158,8 +159,9 @@ StoreServerOptions RegionServer::OptionsFor(const ServerConfig& config,
   ExtendStore(result.extensions, config, [observed] { return observed->care->format_level(); });
   result.extensions.is_suspended = [observed] { return observed->care->IsSuspended(); };
   result.prepare_stop = [observed] { return observed->care->PrepareStop(); };
-  result.begin = [scheduler, observed, record = RecordOf(config)](
+  result.begin = [scheduler, observed, &config](
                      raftstore::Engines engines) -> absl::StatusOr<raft_serverpb::StoreIdent> {
+    const metapb::Store record = RecordOf(config, *observed->care);
     TKV_ASSIGN_OR_RETURN(auto ident,
                          BeginWithScheduler(engines, *scheduler, record, *observed->server));
     if ((ident.cluster_id() & ~kClusterNumberBits) != 0) {
@@ -255,9 +257,8 @@ void RegionServer::AddTikvCalls(TikvService& service) {
 }
 
 void RegionServer::StartReporter(const Metrics& metrics, Monitor& monitor) {
-  metapb::Store record = RecordOf(config_);
+  metapb::Store record = RecordOf(config_, care());
   record.set_id(store().id());
-  record.set_format_level_max(care().format_level_max());
   reporting_ = MakeThreadExecutor({.threads = 1, .name = "reporter"});
   observed_->watched_reporter = care().Watch("reporter", *reporting_);
   std::function<asio::awaitable<void>(raftstore::RegionId)> divide_work;

@@ -299,7 +299,6 @@ class Cluster:
 
     def wait_until_settled(self) -> None:
         """Returns when a new cluster has all its copies and features."""
-        # A note, too, has output: it says that the format level has not risen yet.
         self.ctl.until("doctor finds nothing", lambda: not self.ctl.objects("doctor"))
 
     def check(self) -> None:

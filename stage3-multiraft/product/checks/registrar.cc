@@ -26,8 +26,6 @@ constexpr Duration kTimestampWait = std::chrono::milliseconds(1500);
 // It gives out no ids until it has heard most stores, or after this time, any store. Timestamps
 // wait as long if the servers that it has heard disagree about the date.
 constexpr Duration kStartWait = std::chrono::seconds(10);
-// If the format level has not risen in this time, some server is old or down.
-constexpr Duration kRiseTimeout = std::chrono::seconds(10);
 // A memento is about a second old. These margins cover what was given out since.
 constexpr uint64_t kIdMargin = 10'000;
 constexpr uint64_t kTimestampMarginMs = 5'000;
@@ -207,7 +205,6 @@ Answer<carepb::CheckInResponse> Registrar::CheckIn(const carepb::CheckInRequest&
   } else {
     response.set_is_in_doubt(true);  // So it takes no peer. Its reporter says that it was removed.
   }
-  response.set_expected_level(expected_level());
   if (CheckRecords(leadership, /*for_ids=*/false).ok())
     *response.mutable_memento() = MementoOf(leadership);
   if (!writes.empty()) TKV_CO_RETURN_IF_ERROR(co_await leadership.Save(std::move(writes)));
@@ -288,11 +285,6 @@ std::vector<carepb::Problem> Registrar::Problems() {
   return problems;
 }
 
-bool Registrar::is_rising() const {
-  return active_level_ < hoped_level_ &&
-         (clock_.Now() - started_ < kRiseTimeout || scheduler_->IsActive());
-}
-
 absl::StatusOr<std::shared_ptr<Leadership>> Registrar::LeadershipFor(
     const schedulerpb::RequestHeader& header) {
   TKV_RETURN_IF_ERROR(scheduler_->CheckCluster(header));
@@ -311,14 +303,40 @@ Roster& Registrar::RosterOf(Leadership& leadership) {
     roster_since_ = leadership.began();
     ++source_;
     roster_.emplace(std::move(record), clock_.Now());
+    needs_first_level_ = options_.has_stores ? roster_->record().counts().empty()
+                                             : leadership.records().timestamp_bound_ms == 0;
     // The process may be paused before its first judgement.
     for (const auto& [id, store] : leadership.core().stores().stores()) {
       leadership.core().SetHealth(id, {.may_be_alive = true});
     }
   }
-  uint32_t& needed = leadership.records().format_level;
-  needed = std::max(needed, roster_->record().level().announced());
+  if (needs_first_level_ && options_.has_directory) ChooseFirstLevel(leadership);
+  PublishLevel(leadership);
   return *roster_;
+}
+
+void Registrar::PublishLevel(Leadership& leadership) {
+  const carepb::FormatLevel& level = roster_->record().level();
+  uint32_t& needed = leadership.records().format_level;
+  needed = std::max(needed, level.announced());
+  announced_level_ = std::max(level.announced(), 1U);
+  active_level_ = std::max(level.active(), 1U);
+}
+
+void Registrar::ChooseFirstLevel(Leadership& leadership) {
+  if (options_.has_stores && leadership.records().first_store == 0) return;
+  needs_first_level_ = false;
+  if (store_with_data_ != 0) return;  // Only the scheduler is new, and the stores know the level.
+  uint32_t number = std::min(options_.format_level_max, kFormatLevelMax);
+  // A student's store supports no level, and neither does one of TinyKV in Go.
+  for (const auto& [id, store] : leadership.core().stores().stores()) {
+    number = std::min(number, store.record.format_level_max());
+  }
+  carepb::FormatLevel level;
+  level.set_announced(number);
+  level.set_active(number);
+  roster_->SetLevel(level);
+  is_saved_ = false;
 }
 
 bool Registrar::NeedsRecovery(Leadership& leadership) {
@@ -367,7 +385,7 @@ carepb::Memento Registrar::MementoOf(Leadership& leadership) {
 ServerLevels Registrar::LevelsOf(Leadership& leadership) {
   ServerLevels levels = members_;
   if (members_.empty()) levels["the members of the scheduler"] = {};
-  // Until then, older stores may still come.
+  // Until then, a rebuilt scheduler may not know all stores.
   if (options_.has_stores && leadership.core().regions().size() == 0) {
     levels["the first report of a region"] = {};
   }
@@ -420,11 +438,10 @@ asio::awaitable<void> Registrar::SaveRoster(Leadership& leadership) {
     const absl::Status status = co_await leadership.Save(std::move(writes));
     if (!status.ok() || leadership.is_over()) co_return;
     RosterOf(leadership).SetLevel(level);
+    PublishLevel(leadership);
   }
   if (level.active() > std::max(before.active(), 1U))
     log::Info("the format level has risen", {{"level", level.active()}});
-  announced_level_ = std::max(level.announced(), 1U);
-  active_level_ = std::max(level.active(), 1U);
 }
 
 asio::awaitable<void> Registrar::RemoveObsoleteStores(Leadership& leadership) {
@@ -441,22 +458,14 @@ asio::awaitable<void> Registrar::RemoveObsoleteStores(Leadership& leadership) {
   if (!writes.empty()) (co_await leadership.Save(std::move(writes))).IgnoreError();
 }
 
-void Registrar::UpdateHope(Leadership& leadership) {
-  const bool may_rise = !options_.has_stores || leadership.core().regions().size() > 0;
-  if (may_rise && !hopes_since_) hopes_since_ = clock_.Now();
-  if (hopes_since_ && clock_.Now() - *hopes_since_ > kRiseTimeout) hoped_level_ = 1;
-}
-
 asio::awaitable<void> Registrar::Work() {
   while (true) {
-    const Duration pause = is_rising() ? Duration(kRisingInterval) : kJudgeInterval;
-    co_await SleepFor(actor_, pause);
+    co_await SleepFor(actor_, kJudgeInterval);
     const std::shared_ptr<Leadership> leadership = scheduler_->leadership();
     if (leadership == nullptr || leadership->is_over()) continue;
     Judge(*leadership);
     co_await RemoveObsoleteStores(*leadership);
     if (leadership->is_over()) continue;
-    UpdateHope(*leadership);
     co_await SaveRoster(*leadership);
   }
 }

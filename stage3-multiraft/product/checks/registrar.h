@@ -26,7 +26,8 @@ class Registrar {
   struct Options {
     uint64_t seed = 0;  // must differ from that of all earlier processes
     uint32_t format_level_max = kFormatLevelMax;
-    bool has_stores = true;  // false if no store can have data of an earlier scheduler
+    bool has_stores = true;     // false if no store can have data of an earlier scheduler
+    bool has_directory = true;  // If the data is in memory, the format level stays 1.
   };
 
   // `actor` and `clock` must outlive this object.
@@ -51,10 +52,6 @@ class Registrar {
   // These return what this member has seen while it led.
   uint32_t announced_level() const { return announced_level_; }
   uint32_t active_level() const { return active_level_; }
-  // Returns the level that should be active in a moment. It is the active one if that is stuck.
-  uint32_t expected_level() const { return std::max<uint32_t>(active_level_, hoped_level_); }
-  // Returns whether the next steps of the level should be taken quickly. REQUIRES: started.
-  bool is_rising() const;
 
  private:
   using Leadership = scheduler::Leadership;
@@ -63,6 +60,10 @@ class Registrar {
       const schedulerpb::RequestHeader& header);
   // The result is valid until the caller waits.
   Roster& RosterOf(Leadership& leadership);
+  // Gives a new cluster its format level, as soon as its first store is known.
+  void ChooseFirstLevel(Leadership& leadership);
+  // Lets the records and the const methods follow the level of the roster.
+  void PublishLevel(Leadership& leadership);
   bool NeedsRecovery(Leadership& leadership);
   bool KnowsMore(const carepb::CheckInRequest& request, Leadership& leadership);
   // Takes over the settings of a former scheduler, if they are later than those so far. Returns
@@ -76,7 +77,6 @@ class Registrar {
   asio::awaitable<void> SaveRoster(Leadership& leadership);
   // Removes the stores whose successors have got their copies (Judgement::heir).
   asio::awaitable<void> RemoveObsoleteStores(Leadership& leadership);
-  void UpdateHope(Leadership& leadership);
   asio::awaitable<void> Work();
 
   Executor& actor_;
@@ -96,12 +96,11 @@ class Registrar {
   Duration roster_since_{0};
   uint64_t source_;  // The upper half stands for the process.
   bool is_saved_ = true;
+  bool needs_first_level_ = false;  // The cluster is new, and has no format level yet.
 
   std::map<StoreId, carepb::Problem> logged_;
   std::atomic<uint32_t> announced_level_ = 1;
   std::atomic<uint32_t> active_level_ = 1;
-  std::atomic<uint32_t> hoped_level_ = std::min(options_.format_level_max, kFormatLevelMax);
-  std::optional<Duration> hopes_since_;
 };
 
 }  // namespace tinykv::care

@@ -78,7 +78,7 @@ absl::Status StoreCheck::OnAnswer(const carepb::CheckInResponse& answer) {
   if (!is_suspended_) file_.Advance(answer);
   const carepb::FormatLevel& level = answer.memento().level();
   Adopt(level);
-  expected_level_ = std::min(answer.expected_level(), kFormatLevelMax);
+  if (answer.has_memento()) knows_level_ = true;
   awaits_copies_ = answer.awaits_copies();
   is_offline_ = answer.is_offline();
   // A new store must get no peer before it has closed its directory.
@@ -88,7 +88,7 @@ absl::Status StoreCheck::OnAnswer(const carepb::CheckInResponse& answer) {
   const bool owes_greeting = std::any_of(
       answer.addresses().begin(), answer.addresses().end(),
       [this](const auto& other) { return !request_.greetings().contains(other.first); });
-  is_in_a_hurry_ = is_suspended_ || owes_greeting ||
+  is_in_a_hurry_ = is_suspended_ || owes_greeting || !knows_level_ ||
                    level.announced() > std::max(level.active(), 1U) ||
                    (!is_reachable_ && !request_.has_regions());
   if (answer.has_wrong_clock() && !had_wrong_clock_) {
@@ -103,18 +103,15 @@ void StoreCheck::OnOldScheduler() {
   is_suspended_ = false;
   is_reachable_ = true;
   is_in_a_hurry_ = false;
-  expected_level_ = 1;
+  knows_level_ = true;
   trusted_epoch_ms_ = asked_epoch_ms_;
 }
 
-Duration StoreCheck::Pause() const {
-  if (active_level_ < expected_level_) return kRisingInterval;
-  return is_in_a_hurry_ ? kHurriedInterval : kCheckInInterval;
-}
+Duration StoreCheck::Pause() const { return is_in_a_hurry_ ? kHurriedInterval : kCheckInInterval; }
 
 absl::Status StoreCheck::CheckFormatLevel(uint32_t level, std::string_view feature) const {
-  if (level <= active_level_) return absl::OkStatus();
-  return LevelError(level, feature, level <= expected_level_);
+  const bool knows_level = knows_level_;  // It is set after the level, so read it first.
+  return level <= active_level_ ? absl::OkStatus() : LevelError(level, feature, knows_level);
 }
 
 void StoreCheck::Adopt(const carepb::FormatLevel& level) {

@@ -77,7 +77,7 @@ class StoreCheck {
   std::atomic<bool> is_offline_ = false;
   std::atomic<bool> is_in_a_hurry_ = true;
   std::atomic<uint32_t> active_level_ = 1;
-  std::atomic<uint32_t> expected_level_ = kFormatLevelMax;
+  std::atomic<bool> knows_level_ = false;           // The scheduler has told it to this process.
   std::atomic<int64_t> trusted_epoch_ms_ = kNever;  // when the scheduler last accepted the date
 };
 

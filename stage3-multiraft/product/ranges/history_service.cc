@@ -23,10 +23,6 @@ using rangepb::DeletionResponse;
 using scheduler::Answer;
 using scheduler::Leadership;
 
-// PD's client repeats no call, and waits for 3 s.
-constexpr int kLevelAttempts = 100;
-constexpr Duration kLevelInterval = std::chrono::milliseconds(25);
-
 constexpr Duration kMarkInterval = std::chrono::milliseconds(200);
 
 // client-go waits 5 s for the safe point. An election takes about one.
@@ -157,16 +153,13 @@ Answer<etcdserverpb::PutResponse> PutSafePoint(ClusterCaller& caller,
                                reached.new_safe_point());
 }
 
-// Runs `serve` as soon as the format level allows `feature`. In a new cluster, this takes a moment.
+// Runs `serve` if the format level allows `feature`.
 template <typename Request, typename Response>
 Answer<Response> ServeAtLevel(SchedulerParts parts, const char* feature,
                               Answer<Response> (*serve)(Leadership&, const Request&),
                               const Request& request) {
-  for (int attempt = 1; parts.scheduler.leadership() != nullptr; ++attempt) {
-    const absl::Status allowed = parts.care.CheckFormatLevel(care::kLevelOfHistory, feature);
-    if (allowed.ok()) break;
-    if (!absl::IsUnavailable(allowed) || attempt == kLevelAttempts) co_return allowed;
-    co_await SleepFor(parts.actor, kLevelInterval);
+  if (parts.scheduler.leadership() != nullptr) {
+    TKV_CO_RETURN_IF_ERROR(parts.care.CheckFormatLevel(care::kLevelOfHistory, feature));
   }
   co_return co_await parts.scheduler.Serve(serve, request);
 }

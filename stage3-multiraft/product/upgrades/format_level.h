@@ -2,11 +2,11 @@
 //
 // It rises in two steps, so that no older program ever meets a newer record. When all servers
 // support a level, the scheduler announces it, and each server closes its directory to programs
-// that do not. When all have done so, the level becomes active.
+// that do not. When all have done so, the level becomes active. A new cluster has no older
+// programs, so it begins at the highest level that its settings and its first store allow.
 #pragma once
 
 #include <algorithm>
-#include <chrono>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -28,13 +28,11 @@ inline constexpr uint32_t kLevelOfRawKeys = 3;  // next to transactions
 inline constexpr uint32_t kLevelOfHistory = 3;  // named holds and deleted ranges
 inline constexpr uint32_t kLevelOfAsyncCommit = 4;
 
-// While the level rises, the servers take their steps at this interval, because clients may wait.
-inline constexpr std::chrono::milliseconds kRisingInterval{50};
-
-// Returns the error for a request that needs a `level` above the active one.
-inline absl::Status LevelError(uint32_t level, std::string_view feature, bool is_expected) {
+// Returns the error for a request that needs a `level` above the active one, as far as the server
+// knows that.
+inline absl::Status LevelError(uint32_t level, std::string_view feature, bool knows_level) {
   const std::string need = Concat(feature, " needs format level ", level);
-  if (is_expected) return ServerIsBusy(need + ", which the cluster is about to reach");
+  if (!knows_level) return ServerIsBusy(need + ", and this server has not learned the level yet");
   return FailedPrecondition(need, "; tinykv-ctl doctor says what the level waits for");
 }
 

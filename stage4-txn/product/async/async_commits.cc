@@ -134,11 +134,6 @@ TikvAnswer<std::unique_ptr<AsyncPrewrite>> AsyncCommits::BeginPrewrite(PrewriteP
   }
   absl::Status allowed = CheckSecondariesSize(parts.request);
   if (allowed.ok()) allowed = parts_.check_format();
-  // A new cluster reaches its level in a moment, and all prewrites wait for that.
-  if (absl::IsUnavailable(allowed) && handlers_.locks() != nullptr) {
-    (co_await handlers_.locks()->CheckLockFields()).IgnoreError();
-    allowed = parts_.check_format();
-  }
   if (!allowed.ok() && parts.rules.needs_async_commit) co_return allowed;
   // Another leader may have known the level already, and have left async locks for this request.
   co_return NewAsyncPrewrite(handlers_.storage(), parts, allowed.ok(), prewrites_);

@@ -134,17 +134,13 @@ TEST_F(PessimisticLock, IsRolledBackForGoodIfAPrewrittenLockNamesIt) {
   EXPECT_HAS(*Lock("a", 10), "PessimisticLockRolledBack");
 }
 
-TEST_F(PessimisticLock, WaitsForTheFormatLevel) {
+TEST_F(PessimisticLock, NeedsTheFormatLevel) {
   format_ = FailedPrecondition("the level is held");
   EXPECT_EQ(*Lock("a", 10), "the level is held");
   ASSERT_EQ(Put("a", 10, "min_commit_ts: 11 txn_size: 3"), "");
   EXPECT_TRUE(AllLocks().ends_with("lock_ttl: 50 }"));
-  format_ = ServerIsBusy("the level is rising");
-  const Reply early = Lock("b", 10);
-  EXPECT_EQ(*early, "waits");
   format_ = absl::OkStatus();
-  Pass(20);
-  EXPECT_EQ(*early, "");
+  EXPECT_EQ(*Lock("b", 10), "");
 }
 
 TEST_F(PessimisticLock, RefusesWhatItDoesNotHonour) {

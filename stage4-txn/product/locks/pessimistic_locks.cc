@@ -11,9 +11,6 @@
 namespace tinykv::txn {
 namespace {
 
-constexpr Duration kFormatPause = std::chrono::milliseconds(20);
-// A new cluster reaches its format level within this time. Later, no prewrite waits for the level.
-constexpr Duration kStartTime = std::chrono::seconds(3);
 // A request removes dead locks for this long, so that its answer arrives before its timeout.
 constexpr Duration kRemovalTime = std::chrono::milliseconds(500);
 constexpr int kKeysOfLockRequestMax = 1024;
@@ -153,17 +150,8 @@ PessimisticLocks::Answer<kvextpb::LockWaitsResponse> PessimisticLocks::KvLockWai
   co_return waits_->List();
 }
 
-asio::awaitable<absl::Status> PessimisticLocks::CheckLockFields() {
-  return AwaitFormat(started_ + kStartTime);
-}
-
-asio::awaitable<absl::Status> PessimisticLocks::AwaitFormat(Duration deadline) {
-  if (environment_.check_format == nullptr) co_return absl::OkStatus();
-  while (true) {
-    absl::Status status = environment_.check_format();
-    if (!absl::IsUnavailable(status) || environment_.clock.Now() >= deadline) co_return status;
-    co_await SleepFor(parts_.executor, kFormatPause);
-  }
+absl::Status PessimisticLocks::CheckLockFields() const {
+  return environment_.check_format == nullptr ? absl::OkStatus() : environment_.check_format();
 }
 
 }  // namespace tinykv::txn

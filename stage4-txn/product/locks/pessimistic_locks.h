@@ -24,8 +24,7 @@ struct LockEnvironment {
   const Clock& clock;
   DetectDeadlocks detect = nullptr;  // If it is null, the store finds only its own deadlocks.
   StatusHandler ask_primary;         // sends a request to the region of its primary key
-  // Returns OK if all stores can read the optional fields of locks, and kUnavailable if that is
-  // about to be so. Null means OK.
+  // Returns OK if all stores can read the optional fields of locks. Null means OK.
   std::function<absl::Status()> check_format = nullptr;
   // This must be less than the calls that a server or one stream may have. Otherwise the waiting
   // requests could shut out the commit that they wait for.
@@ -60,7 +59,7 @@ class PessimisticLocks final : public LockExtension {
   absl::StatusOr<Outcome> Prewrite(const MvccReader& reader,
                                    const kvrpcpb::PrewriteRequest& request, const Key& key,
                                    MvccWriter& writer) override;
-  asio::awaitable<absl::Status> CheckLockFields() override;
+  absl::Status CheckLockFields() const override;
   asio::awaitable<absl::Status> Unlock(const kvrpcpb::Context& context,
                                        std::vector<std::string> keys, LockFilter is_meant) override;
   asio::awaitable<absl::Status> UnlockRegion(const kvrpcpb::Context& context, uint64_t start,
@@ -81,8 +80,6 @@ class PessimisticLocks final : public LockExtension {
   // Implements both requests for locks. `own` is the request of TinyKV's protocol, or null.
   Answer<lockpb::PessimisticLockResponse> WaitAndLock(const lockpb::PessimisticLockRequest& request,
                                                       const kvextpb::LockRequest* own);
-  // Returns the result of check_format. While that is about to change, waits until `deadline`.
-  asio::awaitable<absl::Status> AwaitFormat(Duration deadline);
   // Waits for the reservations of older transactions, as long as the request may wait for locks.
   // Returns the start timestamp of one that remains, or 0.
   asio::awaitable<absl::StatusOr<uint64_t>> AwaitReservations(
@@ -97,7 +94,6 @@ class PessimisticLocks final : public LockExtension {
   const TxnHandlers::LockParts parts_;
   TxnHandlers& handlers_ = parts_.handlers;
   const LockEnvironment environment_;
-  const Duration started_ = environment_.clock.Now();
   const std::shared_ptr<LockWaits> waits_;
   std::optional<Handovers> handovers_;
 };

@@ -45,7 +45,7 @@ class LockExtension {
                                            const kvrpcpb::PrewriteRequest& request, const Key& key,
                                            MvccWriter& writer) = 0;
   // Returns OK if all stores can read the optional fields of locks.
-  virtual asio::awaitable<absl::Status> CheckLockFields() = 0;
+  virtual absl::Status CheckLockFields() const = 0;
 
   // Removes the pessimistic locks at `keys` that `is_meant` accepts.
   virtual asio::awaitable<absl::Status> Unlock(const kvrpcpb::Context& context,

@@ -185,9 +185,6 @@ class ClusterTest(ScratchTest):
             old = {file.read_bytes() for file in files}
             self.wait_until(lambda old=old: all(file.read_bytes() not in old for file in files))
 
-    def wait_for_highest_level(self):
-        self.wait_until(lambda: "format level" not in self.insist("doctor"))
-
     def wait_for_text(self, text, *words):
         """Repeats a command until it prints a text. With a short deadline, it may learn less."""
         self.wait_until(lambda: text in self.ctl(*words).stdout + self.last.stderr)

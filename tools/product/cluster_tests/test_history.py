@@ -197,7 +197,6 @@ class HistoryCase(ClusterTest):
 class CellsTest(HistoryCase):
     def test_each_reader_gets_its_data_or_fails(self):
         self.begin()
-        self.wait_for_highest_level()
         self.insist("load", "-", typed=FILLER)
         self.split("m")
         self.ingestion()
@@ -296,7 +295,6 @@ class CellsTest(HistoryCase):
 class BreaksTest(HistoryCase):
     def test_calls_to_all_stores_make_one_deletion(self):
         self.begin()
-        self.wait_for_highest_level()
         # Each step of the deletion erases 32 of these keys.
         self.insist("load", "-", typed="".join(f"k{n:04}{'x' * 4000}\tv\n" for n in range(1600)))
         before = self.timestamp()

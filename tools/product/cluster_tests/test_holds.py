@@ -73,7 +73,6 @@ class JobHoldsTest(HistoryCase):
 
     def test_a_collection_stops_at_a_job_until_it_ends(self) -> None:
         self.begin(stores=1)
-        self.wait_until(lambda: "the format level has risen" in self.scheduler.log())
         self.insist("load", "-", typed=FILLER + "z\told\n")
         data = self.insist("dump")
         dump = self.spawn("dump")

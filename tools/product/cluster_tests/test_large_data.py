@@ -30,7 +30,6 @@ class LargeDataTest(ClusterTest):
 
     def test_a_large_load_is_ingested_like_any_other_transaction(self):
         self.begin()
-        self.wait_for_highest_level()
         self.wait_for_check_ins()
         self.split("k2")
         expected = {"a": "1"}

@@ -151,7 +151,6 @@ class MistakeTest(ClusterTest):
 
     def test_an_unreachable_member_does_not_stop_the_scheduler(self):
         self.begin()
-        self.wait_for_highest_level()
         cluster = json.loads(self.scheduler.page("/status"))["scheduler"]["cluster_id"]
         member = self.cluster.add_server("member", "tinyscheduler-server")
         members = f"1={self.scheduler.address},2={HOST}:{free_ports(2)}"

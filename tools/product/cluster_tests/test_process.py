@@ -181,7 +181,6 @@ class MembersTest(ClusterTest):
         first, store = self.scheduler, self.stores[0]
         cluster = json.loads(first.page("/status"))["scheduler"]["cluster_id"]
         members = f"1={first.address}"
-        self.wait_until(lambda: "format level has risen" in first.log())
         for number in (2, 3):
             added = self.cluster.add_server(f"scheduler-{number}", "tinyscheduler-server")
             members += f",{number}={added.address}"

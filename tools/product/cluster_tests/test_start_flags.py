@@ -28,7 +28,6 @@ class StartFlagsTest(ClusterTest):
 
     def test_a_scheduler_that_has_lost_its_disk_does_not_join_again(self):
         self.begin()
-        self.wait_for_highest_level()
         cluster = status_of(self.scheduler)["scheduler"]["cluster_id"]
         member = self.cluster.add_server("member", "tinyscheduler-server")
         member.flags += harness.member_flags(2, [self.scheduler, member])

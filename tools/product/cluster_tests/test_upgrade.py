@@ -25,6 +25,24 @@ class UpgradeTest(ClusterTest):
     def wait_for_note(self, text):
         self.wait_until(lambda: text in self.ctl("doctor").stdout)
 
+    def wait_for_highest_level(self):
+        self.wait_until(lambda: "format level" not in self.insist("doctor"))
+
+    def test_a_new_cluster_begins_at_the_level_that_its_settings_allow(self):
+        self.begin(stores=1, flags=["--scheduler.format-level-max", "3"])
+        self.assertIn("\ntinykv_scheduler_format_level 3", self.scheduler.page("/metrics"))
+        self.assertIn("format 3", (self.stores[0].data / "IDENTITY").read_text())
+        self.wait_until(lambda: self.formats() == {"format 3"})
+        self.assertNotIn("the format level has risen", self.scheduler.log())
+
+    def test_a_new_standalone_server_begins_at_the_highest_level(self):
+        server = self.standalone("alone")
+        server.start()
+        self.insist("put", "a", "1")
+        self.assertIn("\ntinykv_scheduler_format_level 4", server.page("/metrics"))
+        self.wait_until(lambda: self.formats() == {"format 4"})
+        self.assertNotIn("the format level has risen", server.log())
+
     def test_the_level_waits_for_the_setting_and_for_all_servers(self):
         self.begin(flags=["--scheduler.format-level-max", "1"])
         self.wait_for_note("level is 1 of 4, and waits for the setting scheduler.format_level_max")

@@ -17,8 +17,6 @@
 namespace tinykv::ctl::backup {
 namespace {
 
-// A new cluster raises its format level some seconds after its start.
-constexpr Duration kFormatLevelWait = std::chrono::seconds(20);
 // Splitting and scattering only save time, so they give up early.
 constexpr Duration kPreparationWait = std::chrono::seconds(5);
 
@@ -137,7 +135,6 @@ absl::StatusOr<bool> Ingester::Offer(const Chunk& chunk) {
   const std::string last = chunk.encoding.BoundAt({chunk.family(), chunk.last_key});
   carepb::IngestRequest request;
   RetrySchedule schedule(options_, options_.seed, options_.clock->Now());
-  std::optional<RetrySchedule> level_schedule;
   absl::StatusOr<Place> place = Locate(first);
   while (true) {
     absl::Status error = place.status();
@@ -150,19 +147,16 @@ absl::StatusOr<bool> Ingester::Offer(const Chunk& chunk) {
         table.set_data(chunk.tables[i].bytes);
       }
       *request.mutable_context() = place->ContextFor(AimAt(first), {});
+      request.mutable_context()->set_cluster_id(routes_->cluster().id());
       error = Attempt(*place, request, schedule.Remaining(options_.clock->Now()));
       if (error.ok()) return true;
       if (absl::IsUnavailable(error) && !IsBusy(error)) {
         step = routes_->After(AimAt(first), *place, error).value_or(step);
       }
     }
-    if (absl::IsFailedPrecondition(error)) {
-      if (!level_schedule) level_schedule = NewSchedule(kFormatLevelWait);
-      TKV_RETURN_IF_ERROR(Pause(*level_schedule, Unimplemented(MessageOf(error)), step.haste));
-      schedule = RetrySchedule(options_, options_.seed, options_.clock->Now());
-    } else {
-      TKV_RETURN_IF_ERROR(absl::IsUnavailable(error) ? Pause(schedule, error, step.haste) : error);
-    }
+    // The format level is too low.
+    if (absl::IsFailedPrecondition(error)) return Unimplemented(MessageOf(error));
+    TKV_RETURN_IF_ERROR(absl::IsUnavailable(error) ? Pause(schedule, error, step.haste) : error);
     place = step.place ? *std::move(step.place) : Locate(first);
   }
 }

@@ -94,7 +94,7 @@ def is_precise(result: Result) -> bool:
 
 
 def default_cluster(programs: Path, folder: Path, stack: ExitStack, *store_flags: str) -> Arena:
-    """Starts a cluster, and waits for its format level, which decides how it commits."""
+    """Starts a cluster, and waits until it has all its copies and features."""
     can_merge = NO_MERGES[0] in capture([programs / scheduled.PROGRAM, "--help"])[1]
     flags = NO_MERGES if can_merge else ()  # Release 0.2 would refuse the flag.
     arena = Arena(programs, "txn", folder, stack, store_flags=store_flags, scheduler_flags=flags)

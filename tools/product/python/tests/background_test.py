@@ -142,7 +142,6 @@ class BackgroundTest(ClusterTest):
         for _ in range(3):
             self.add_store("--txn.keep-versions", "10s")
         self.insist("doctor")
-        self.wait_for_highest_level()
         db = self.connect()
         db.put("a", "1")
         self.ctl("region", "split", self.objects("region", "list")[0]["region"], "\\x06t")

@@ -91,7 +91,6 @@ class Appends:
 class FaultsTest(ClusterTest):
     def test_the_history_of_a_bad_day_has_snapshot_isolation(self):
         self.begin(schedulers=3)
-        self.wait_for_highest_level()
         load = Appends()
 
         async def run_tasks():
@@ -149,7 +148,7 @@ class FaultsTest(ClusterTest):
             victim.kill()
             load.wait_for_progress()
             victim.start()
-            self.wait_for_highest_level()
+            self.insist("doctor")
             victim = find()
             victim.process.send_signal(signal.SIGSTOP)
             load.wait_for_progress()

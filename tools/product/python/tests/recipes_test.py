@@ -148,7 +148,6 @@ class RecipesTest(ClusterTest):
         for _ in range(3):
             self.add_store("--txn.keep-versions", "10s")
         self.insist("doctor")
-        self.wait_for_highest_level()
         db, *others = [
             self.enterContext(tkv.Database(self.scheduler.address, **OPTIONS))
             for _ in range(1 + CLIENTS)
