@@ -34,6 +34,7 @@ class Stage1Parts : public StageParts {
     storage_ = *std::move(storage);
     handlers_ = std::make_unique<RawHandlers>(*storage_, RawLimitsOf(config.limits));
     InstallRaw(server, *handlers_);
+    server.SetCluster(0);
     engine_metrics_ = metrics.AddCollector(
         [this](MetricSink& sink) { CollectEngineMetrics(storage_->GetStatistics(), sink); });
     return absl::OkStatus();

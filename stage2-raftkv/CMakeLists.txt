@@ -114,6 +114,7 @@ tinykv_test(raftstore_test
     raftstore/extras/command_batcher_test.cc
     raftstore/compact_log_test.cc
     raftstore/extras/disk_space_test.cc
+    raftstore/extras/ticket_gate_test.cc
     raftstore/engines_test.cc
     raftstore/extras/handover_test.cc
     raftstore/extras/peer_elections_test.cc
@@ -149,6 +150,7 @@ tinykv_server(stage2-server SOURCES server/main.cc DEPENDS stage2_program)
 tinykv_test(stage2_program_test
   SOURCES
     server/damaged_data_test.cc
+    server/foreign_store_test.cc
     server/rude_clients_test.cc
     server/security_test.cc
     server/stage2_program_test.cc

@@ -45,7 +45,8 @@ kvrpcpb::Context Place::ContextFor(const Aim& aim, kvrpcpb::Context context) con
 
 absl::StatusOr<std::unique_ptr<ClusterRoutes>> ClusterRoutes::Make(const ClientOptions& options) {
   TKV_ASSIGN_OR_RETURN(auto stores, StoreRoutes::Make(options));
-  return std::unique_ptr<ClusterRoutes>(new ClusterRoutes(std::move(stores)));  // private ctor
+  return std::unique_ptr<ClusterRoutes>(
+      new ClusterRoutes(std::move(stores), WithBinding(options).cluster));  // private ctor
 }
 
 std::optional<Place> ClusterRoutes::Find(const Aim& aim) {
@@ -72,11 +73,16 @@ void ClusterRoutes::Confirm(const Place& place) {
 
 std::optional<ClusterRoutes::Step> ClusterRoutes::After(const Aim& aim, const Place& asked,
                                                         const absl::Status& error) {
-  const auto region_error = RegionErrorOf(error);
-  if (region_error && region_error->has_stale_command()) return Step{asked, Haste::kAtOnce};
+  // A store of another cluster counts as one that does not answer.
+  const bool is_foreign = IsForeignCluster(error);
+  const auto region_error = is_foreign ? std::nullopt : RegionErrorOf(error);
+  if (region_error && (region_error->has_stale_command() || region_error->has_fresh_ticket())) {
+    return Step{asked, Haste::kAtOnce};
+  }
   if (BackoffOf(error) > Duration::zero()) return Step{asked, Haste::kAfterPause};
   const errorpb::Error* const reason = region_error ? &*region_error : nullptr;
-  if (absl::IsUnimplemented(error)) asked.store->link->Doubt();  // A scheduler may have its IP.
+  // Another server, such as a scheduler, may have got the IP address of the store.
+  if (is_foreign || absl::IsUnimplemented(error)) asked.store->link->Doubt();
   const bool has_failed = absl::IsUnavailable(error) || absl::IsDeadlineExceeded(error);
   if (has_failed && aim.kind != Aim::Kind::kStore) DoubtStore(asked, reason);
   if (region_error && aim.kind != Aim::Kind::kStore && IsAboutRegions(*region_error)) {

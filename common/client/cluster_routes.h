@@ -27,6 +27,7 @@
 #include "common/base/mutex.h"
 #include "common/client/aim.h"
 #include "common/client/client_options.h"
+#include "common/client/cluster_binding.h"
 #include "common/client/region_routes.h"
 #include "common/client/retry_schedule.h"
 #include "common/client/store_routes.h"
@@ -66,6 +67,7 @@ class ClusterRoutes {
   ClusterRoutes(const ClusterRoutes&) = delete;
   ClusterRoutes& operator=(const ClusterRoutes&) = delete;
 
+  ClusterBinding& cluster() const { return *cluster_; }
   bool has_several_stores() const { return stores_->has_several(); }
 
   // Returns where to send a request. Returns nothing if its region is unknown. RegionReader then
@@ -116,7 +118,8 @@ class ClusterRoutes {
     const StoreRoute* route = nullptr;
   };
 
-  explicit ClusterRoutes(std::unique_ptr<StoreRoutes> stores) : stores_(std::move(stores)) {}
+  ClusterRoutes(std::unique_ptr<StoreRoutes> stores, std::shared_ptr<ClusterBinding> cluster)
+      : stores_(std::move(stores)), cluster_(std::move(cluster)) {}
 
   std::shared_ptr<const RegionRoute> FindRoute(const Aim& aim) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -132,6 +135,7 @@ class ClusterRoutes {
   Step AfterWrongRegion(const Place& asked, const errorpb::Error& error);
 
   const std::unique_ptr<StoreRoutes> stores_;
+  const std::shared_ptr<ClusterBinding> cluster_;
   // Whether all requests for keys must name a region. Every call reads this without a lock.
   std::atomic<bool> has_several_regions_ = false;
   // Whether a store has said that it knows no regions (stage 1).

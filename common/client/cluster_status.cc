@@ -67,7 +67,7 @@ StoreCondition ConditionOf(const std::string& address, Answer answer) {
 // Survey collects the answers of the stores.
 class Survey {
  public:
-  explicit Survey(const ClientOptions& options) : options_(options) {}
+  explicit Survey(const ClientOptions& options) : options_(WithBinding(options)) {}
 
   // Asks all stores at `addresses` at the same time, then the stores that they name, and so on.
   absl::Status Run(std::vector<std::string> addresses) {
@@ -110,6 +110,8 @@ class Survey {
   // none if it is the only known store.
   ClientOptions OptionsOfRound(bool is_only_store) const {
     ClientOptions options = options_;
+    // The fastest answer must not choose among addresses that mix clusters. Add() refuses those.
+    if (options.cluster->id() == 0) options.cluster = nullptr;
     const TimeLimit* const limit = std::exchange(options.time_limit, nullptr);
     if (limit == nullptr) return options;
     const Duration left = limit->end() - (options.clock ? *options.clock : SystemClock()).Now();
@@ -130,6 +132,8 @@ class Survey {
         }
         if (other.store_id == condition.store_id) return absl::OkStatus();  // It has two addresses.
       }
+      TKV_RETURN_IF_ERROR(
+          options_.cluster->Admit(condition.address, condition.status.cluster_id()));
       for (const metapb::Store& store : condition.status.stores()) {
         ids_.try_emplace(store.address(), store.id());
       }

@@ -57,8 +57,9 @@ bool IsReplaced(const metapb::Region& old,
 
 // Asks the stores in options.address, and all stores that they name, once each and without retries.
 // The answers come from slightly different times.
-// Errors: kInvalidArgument, naming the option; kFailedPrecondition if the stores belong to
-// different clusters. A store that does not answer is not an error: its StoreCondition says why.
+// Errors: kInvalidArgument, naming the option; kFailedPrecondition if the addresses lead to
+// different clusters, none of which the client has met before. A store that does not answer, or
+// whose address a server of another cluster has got, is not an error: its StoreCondition says why.
 absl::StatusOr<ClusterStatus> ReadClusterStatus(const ClientOptions& options);
 
 // Returns whether this is the status of a member of the scheduler, which has no keys of clients.

@@ -37,8 +37,9 @@ std::unique_ptr<Shortcuts> Shortcuts::Make(const ClientOptions&, ClusterRoutes&)
 
 absl::StatusOr<std::unique_ptr<Connection>> Connection::Open(const ClientOptions& options) {
   TKV_RETURN_IF_ERROR(CheckOptions(options));
-  TKV_ASSIGN_OR_RETURN(auto routes, ClusterRoutes::Make(options));
-  return std::unique_ptr<Connection>(new Connection(options, std::move(routes)));  // private ctor
+  const ClientOptions bound = WithBinding(options);
+  TKV_ASSIGN_OR_RETURN(auto routes, ClusterRoutes::Make(bound));
+  return std::unique_ptr<Connection>(new Connection(bound, std::move(routes)));  // private ctor
 }
 
 Connection::Connection(const ClientOptions& options, std::unique_ptr<ClusterRoutes> routes)
@@ -65,6 +66,15 @@ void Connection::FindRegion(const Aim& aim, Duration timeout, Found done) {
 Duration Connection::TimeoutOf(Duration remaining) const {
   if (!routes_->has_several_stores()) return remaining;
   return std::min(remaining, AttemptTimeout(options_));
+}
+
+bool Connection::LearnFromRefusal(const StoreRoute& asked, const errorpb::Error& error) {
+  if (error.has_fresh_ticket()) {
+    tickets_.Renew(asked, error.fresh_ticket(), Now());
+    return true;
+  }
+  const uint64_t cluster = error.store_not_match().actual_cluster_id();
+  return cluster != 0 && options_.cluster->Admit(asked.address, cluster).ok();
 }
 
 }  // namespace tinykv

@@ -10,9 +10,13 @@
 //   wrong region, epoch or store          find the region of the key again, and ask its leader
 //   overloaded                            ask the same store after a pause
 //   not leader, busy, not reachable,
-//   no answer, cancelled by the store     ask the next store after a pause
+//   no answer, cancelled by the store,
+//   store of another cluster              ask the next store after a pause
 // RetrySchedule limits the number of attempts without a pause between them. ClusterRoutes remembers
 // what the answers say about leaders and regions, so the next call usually needs one attempt.
+//
+// A store may also refuse a request in order to tell the id of its cluster (cluster_binding.h), or
+// a ticket for raw writes (write_tickets.h). The request is then sent again in the same attempt.
 //
 // Thread-safety: safe. A Connection must outlive its calls.
 #pragma once
@@ -38,6 +42,7 @@
 #include "common/client/aim.h"
 #include "common/client/attempt.h"
 #include "common/client/client_options.h"
+#include "common/client/cluster_binding.h"
 #include "common/client/cluster_routes.h"
 #include "common/client/failed_attempts.h"
 #include "common/client/raw_status.h"
@@ -45,6 +50,7 @@
 #include "common/client/retry_schedule.h"
 #include "common/client/scan_regions.h"
 #include "common/client/shortcuts.h"
+#include "common/client/write_tickets.h"
 #include "common/env/burst.h"
 #include "common/storage/region_error.h"
 #include "proto/tinykvpb.grpc.pb.h"
@@ -106,6 +112,9 @@ class Connection {
   void FindRegion(const Aim& aim, Duration timeout, Found done);
   // Returns the timeout of an attempt when `remaining` is left for the call.
   Duration TimeoutOf(Duration remaining) const;
+  // Keeps the id or the ticket in an error of `asked`. Returns whether the store will now accept
+  // the same request.
+  bool LearnFromRefusal(const StoreRoute& asked, const errorpb::Error& error);
 
   const ClientOptions options_;
   const Clock* const clock_;
@@ -114,6 +123,7 @@ class Connection {
   const std::unique_ptr<ClusterRoutes> routes_;
   RegionReader region_reader_;
   const std::unique_ptr<Shortcuts> shortcuts_;
+  WriteTickets tickets_;
   std::atomic<uint64_t> calls_ = 0;
 };
 
@@ -146,6 +156,8 @@ class Connection::Operation {
 
   // Such an attempt ends soon enough by itself.
   static constexpr Duration kUnwatchedTimeoutMax = std::chrono::seconds(5);
+  // An attempt fails if it must send its request more often.
+  static constexpr int kSendsOfAttemptMax = 4;
 
   void Begin(Duration now) {
     context_.reset();  // Each attempt needs a new one.
@@ -198,6 +210,11 @@ class Connection::Operation {
       if (place_->region != nullptr || request_.has_context()) {
         *request_.mutable_context() = place_->ContextFor(aim, request_.context());
       }
+      connection_.options_.cluster->Name(*request_.mutable_context());
+      if constexpr (kAnswersRawWrite<Response>) {
+        *request_.mutable_context()->mutable_ticket() =
+            connection_.tickets_.For(*place_->store, now + timeout_);
+      }
       if (turn_.store != nullptr) {
         request_.mutable_context()->set_timeout_ms(1 + timeout_ / kUnit);
         request_.mutable_context()->set_queued_ms(turn_.wait / kUnit);
@@ -230,9 +247,23 @@ class Connection::Operation {
 
   void OnAnswer(const grpc::Status& grpc_status) {
     const StoreRoute& asked = *place_->store;
-    const absl::Status error = StatusOfAttempt(
+    if (grpc_status.ok() && response_.has_region_error() &&
+        connection_.LearnFromRefusal(asked, response_.region_error()) &&
+        ++refusals_ % kSendsOfAttemptMax != 0) {
+      return Begin(connection_.Now());
+    }
+    absl::Status error = StatusOfAttempt(
         {.address = asked.address, .timeout = timeout_, .is_last = is_last_}, grpc_status,
         response_.has_region_error() ? &response_.region_error() : nullptr);
+    if constexpr (std::is_same_v<Response, kvrpcpb::StoreStatusResponse>) {
+      if (error.ok())
+        error = connection_.options_.cluster->Admit(asked.address, response_.cluster_id());
+    } else if constexpr (kAnswersRawWrite<Response>) {
+      const bool is_open = error.ok()
+                               ? !response_.error().empty() && !HadNoEffect(response_.refusal())
+                               : MayHaveArrived(error);
+      if (is_open) connection_.tickets_.Abandon(request_.context().ticket());
+    }
     const Aim aim = AimOf(request_, keys_);
     std::optional<Step> step;
     if (!error.ok()) step = connection_.routes_->After(aim, *place_, error);
@@ -323,6 +354,7 @@ class Connection::Operation {
   Duration timeout_ = {};          // the timeout of this attempt
   bool is_last_ = false;           // whether this attempt may use all remaining time
   bool has_open_attempt_ = false;  // whether a failed attempt may have been applied
+  int refusals_ = 0;               // that have brought an id or a ticket
   std::shared_ptr<grpc::ClientContext> context_;
   Response response_;
   FailedAttempts failed_;

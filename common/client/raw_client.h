@@ -9,12 +9,10 @@
 // leader, remembers them, and follows their changes. In a cluster with transactions, raw keys are
 // separate from the keys of transactions.
 //
-// Retries can apply a put or delete twice: the answer to the first attempt may be lost, or the
-// first attempt may still be in transit when a later one is answered. A store may even apply an old
-// attempt after the call has returned, because a request can wait in the socket of a store that was
-// paused or partitioned.
-// The old attempt then overwrites every newer value of the key. That value may come from another
-// client, or from a later call of the same client.
+// If an answer is lost, the retry can apply a put or delete a second time, but only during the
+// call. Once a call has returned, none of its attempts overwrites a later write of this client.
+// This also holds for the writes of other clients that begin after its success or its deadline. The
+// server of stage 1 does not keep late attempts out.
 //
 // All calls return these errors. All except kUnknown name the addresses that were tried:
 //   kUnavailable         until the deadline, all stores were unreachable, busy or without a leader;
@@ -24,7 +22,7 @@
 //   kResourceExhausted   the request or the response exceeds message_bytes_max
 //   kUnimplemented       the stage of this store does not support the call
 //   kUnknown             the store rejected the request; the message says why
-// A write that has failed may have been applied, or may still be applied later. This is so if
+// A write that has failed may have been applied, or may be until its deadline. This is so if
 // MayHaveBeenWritten() in raw_status.h returns true, and the message then says it.
 //
 // See raw_scanner.h for ranges of any length, and raw_loader.h for many writes.

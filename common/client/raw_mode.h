@@ -1,7 +1,7 @@
 // These functions let the raw clients in this folder follow kvrpcpb.RawMode.
 #pragma once
 
-#include <string_view>
+#include <string>
 
 #include "common/base/status.h"
 #include "common/client/aim.h"
@@ -20,9 +20,7 @@ EncodedKeys RouteOf(const Request& request) {
 
 // Returns whether a store has refused the mode RawPlainBounds. No attempt has then had an effect.
 inline bool AsksForEncodedBounds(const absl::Status& status) {
-  const kvrpcpb::Refusal refusal = RefusalKind(status);
-  if (refusal != kvrpcpb::NoRefusal) return refusal == kvrpcpb::EncodedBounds;
-  return MessageOf(status).starts_with(kEncodedBoundsText);  // Older stores send only the text.
+  return RefusalKind(status) == kvrpcpb::EncodedBounds;
 }
 
 }  // namespace tinykv

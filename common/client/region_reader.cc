@@ -56,6 +56,9 @@ void RegionReader::Read(const Aim& aim, Duration timeout, Done done) {
         if (status.ok() && !answer.error().empty()) {
           status = Unavailable(question->asked.address, ": ", answer.error());
         }
+        if (status.ok())
+          status = routes_.cluster().Admit(question->asked.address, answer.cluster_id());
+        if (IsForeignCluster(status)) question->asked.link->Doubt();
         OnAnswer(question, std::move(status));
       });
 }

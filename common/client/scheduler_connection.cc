@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/client/client_channel.h"
+#include "common/client/cluster_binding.h"
 #include "common/client/scheduler_members.h"
 #include "common/client/store_routes.h"
 
@@ -32,7 +33,7 @@ bool IsListed(const schedulerpb::GetMembersResponse& answer, const std::string& 
 }
 
 // Returns an error if `address` is only remembered, and now belongs to another cluster. A
-// connection stays with the first cluster that it meets.
+// connection stays with the first cluster that it meets, until its store has opened its data.
 absl::Status CheckRemembered(const SchedulerMembers& shared, const std::string& configured,
                              const std::string& address, uint64_t cluster) {
   const uint64_t own = shared.list().cluster_id;
@@ -57,7 +58,7 @@ absl::StatusOr<std::unique_ptr<SchedulerConnection>> SchedulerConnection::Open(
 
 SchedulerConnection::SchedulerConnection(const ClientOptions& options,
                                          const std::vector<std::string>& addresses)
-    : options_(options),
+    : options_(WithBinding(options)),
       clock_(options.clock != nullptr ? *options.clock : SystemClock()),
       own_executor_(options.executor == nullptr
                         ? MakeThreadExecutor({.threads = 1, .name = "client-timers"})
@@ -138,14 +139,7 @@ absl::StatusOr<const SchedulerConnection::Member*> SchedulerConnection::Learn(
   TKV_RETURN_IF_ERROR(StatusOfHeader(answer.header()));
   const uint64_t cluster = answer.header().cluster_id();
   MutexLock lock(mutex_);
-  // A store that has not reached the scheduler yet knows neither the cluster nor the members.
-  if (cluster_id_ != 0 && cluster != 0 && cluster != cluster_id_) {
-    return FailedPrecondition(asked.address, ": this is the scheduler of cluster ", cluster,
-                              ", and not of cluster ", cluster_id_);
-  }
-  if (shared_ != nullptr && cluster_id_ == 0) {
-    TKV_RETURN_IF_ERROR(CheckRemembered(*shared_, options_.address, asked.address, cluster));
-  }
+  TKV_RETURN_IF_ERROR(CheckCluster(asked, cluster));
   // Only the leader's list is certainly current.
   if (answer.leader().client_urls_size() > 0 &&
       AddressInUrl(answer.leader().client_urls(0)) == asked.address) {
@@ -173,6 +167,26 @@ absl::StatusOr<const SchedulerConnection::Member*> SchedulerConnection::Learn(
   leader_ = leader;
   answered_at_ = clock_.Now();
   return leader;
+}
+
+absl::Status SchedulerConnection::CheckCluster(const Member& asked, uint64_t cluster) {
+  // A store that has not reached the scheduler yet knows neither the cluster nor the members.
+  if (cluster == 0) return absl::OkStatus();
+  uint64_t own = shared_ != nullptr ? shared_->cluster_of_store() : 0;
+  if (shared_ != nullptr && own == 0 && cluster_id_ == 0) {
+    TKV_RETURN_IF_ERROR(CheckRemembered(*shared_, options_.address, asked.address, cluster));
+  }
+  if (own == 0) {
+    own = options_.cluster->Admit(asked.address, cluster).ok() ? cluster : options_.cluster->id();
+  }
+  if (cluster == own) {
+    foreign_.clear();
+    return absl::OkStatus();
+  }
+  foreign_.insert(asked.address);
+  const std::string text = Concat(asked.address, ": this is the scheduler of cluster ", cluster,
+                                  ", and not of cluster ", own);
+  return foreign_.size() < members_.size() ? Unavailable(text) : FailedPrecondition(text);
 }
 
 void SchedulerConnection::DropDeparted(const Member& leader,

@@ -7,6 +7,8 @@
 //
 // Stores also say who the members are. So the address of a store is enough to reach the scheduler.
 // The connections of a store share the members that they learn (scheduler_members.h).
+// A server of another cluster counts as unreachable, unless all known addresses lead to such
+// servers.
 //
 // Thread-safety: safe.
 #pragma once
@@ -17,6 +19,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -97,6 +100,9 @@ class SchedulerConnection {
   // Learns from the answer of `asked`. Returns the leader.
   absl::StatusOr<const Member*> Learn(const Member& asked,
                                       const schedulerpb::GetMembersResponse& answer);
+  // Returns OK if `asked` belongs to the cluster of the client or store, or knows no cluster yet.
+  absl::Status CheckCluster(const Member& asked, uint64_t cluster)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Stops asking all that are neither in the leader's answer nor in the options.
   void DropDeparted(const Member& leader, const schedulerpb::GetMembersResponse& answer)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -117,6 +123,8 @@ class SchedulerConnection {
   size_t configured_ ABSL_GUARDED_BY(mutex_) = 0;  // The first members are those of the options.
   // Former members are never destroyed, because running calls refer to them.
   std::map<std::string, std::unique_ptr<const Member>> departed_ ABSL_GUARDED_BY(mutex_);
+  std::set<std::string> foreign_
+      ABSL_GUARDED_BY(mutex_);  // These have named another cluster since the last own answer.
   size_t members_asked_ ABSL_GUARDED_BY(mutex_) = 0;
   const Member* leader_ ABSL_GUARDED_BY(mutex_) = nullptr;  // null if it is unknown
   schedulerpb::GetMembersResponse last_answer_ ABSL_GUARDED_BY(mutex_);
@@ -132,11 +140,15 @@ template <typename Request, typename Response>
 asio::awaitable<absl::StatusOr<Response>> SchedulerConnection::Call(
     Method<Request, Response> method, Request request) {
   RetrySchedule schedule(options_, NextSeed(), clock_.Now());
+  bool was_refused = false;
   while (true) {
     const Duration now = clock_.Now();
     const Duration until = std::min(schedule.end(), now + QuestionTimeout(schedule.Elapsed(now)));
     absl::StatusOr<Response> response = co_await AskLeader(method, request, until);
     if (response.ok()) co_return response;
+    // The leader's address may now belong to another cluster. The search for the leader tells.
+    if (absl::IsFailedPrecondition(response.status()) && !std::exchange(was_refused, true))
+      continue;
     const auto pause = schedule.PauseAfter(response.status(), clock_.Now());
     if (!pause) co_return response;
     co_await SleepFor(executor_, *pause);

@@ -39,6 +39,12 @@ std::shared_ptr<SchedulerMembers> SchedulerMembers::Find(const std::string& conf
 void SchedulerMembers::SetCluster(uint64_t cluster_id) {
   MutexLock lock(mutex_);
   if (list_.cluster_id != cluster_id) list_ = {.cluster_id = cluster_id};
+  knows_store_ = true;
+}
+
+uint64_t SchedulerMembers::cluster_of_store() const {
+  MutexLock lock(mutex_);
+  return knows_store_ ? list_.cluster_id : 0;
 }
 
 void SchedulerMembers::Learn(List list) {

@@ -34,6 +34,8 @@ class SchedulerMembers {
 
   // Sets the cluster of the store, and forgets the members of any other one.
   void SetCluster(uint64_t cluster_id);
+  // Returns the argument of SetCluster(), or 0 before that call.
+  uint64_t cluster_of_store() const;
   // Replaces the members, unless `list` is empty or belongs to another cluster than the known one.
   void Learn(List list);
   List list() const;
@@ -41,6 +43,7 @@ class SchedulerMembers {
  private:
   mutable Mutex mutex_;
   List list_ ABSL_GUARDED_BY(mutex_);
+  bool knows_store_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace tinykv

@@ -128,7 +128,7 @@ class HandlerRunner {
         running.outcome = Respond(call, std::move(result));
       } else if (absl::IsUnavailable(parsed)) {
         Respond<Response>(call, parsed);
-        running.outcome = Outcome::kBusy;
+        running.outcome = IsForeignCluster(parsed) ? Outcome::kRegionError : Outcome::kBusy;
       }
       running.status = absl::IsInvalidArgument(parsed) ? parsed : absl::OkStatus();
     } catch (...) {

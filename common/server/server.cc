@@ -137,6 +137,8 @@ const std::shared_ptr<const Credentials>& Server::credentials() const {
   return state_->guard->own_credentials();
 }
 
+void Server::SetCluster(uint64_t id) { state_->rules.cluster_id = id; }
+
 const ServerOptions& Server::options() const { return state_->options; }
 
 Monitor& Server::monitor() const { return *state_->options.monitor; }

@@ -51,6 +51,21 @@ std::chrono::milliseconds BackoffOf(const absl::Status& status) {
   return std::chrono::milliseconds(error ? error->server_is_busy().backoff_ms() : 0);
 }
 
+absl::Status ForeignCluster(ClusterIds ids) {
+  errorpb::Error error;
+  error.set_message(Concat("this server belongs to ",
+                           ids.actual == 0 ? "no cluster" : Concat("cluster ", ids.actual),
+                           ", and the client to cluster ", ids.meant));
+  error.mutable_store_not_match()->set_is_about_cluster(true);
+  error.mutable_store_not_match()->set_actual_cluster_id(ids.actual);
+  return RegionErrorStatus(error);
+}
+
+bool IsForeignCluster(const absl::Status& status) {
+  const std::optional<errorpb::Error> error = RegionErrorOf(status);
+  return error && error->store_not_match().is_about_cluster();
+}
+
 std::optional<errorpb::Error> RegionErrorOf(const absl::Status& status) {
   const auto payload = status.GetPayload(kPayloadUrl);
   if (!payload.has_value()) return std::nullopt;

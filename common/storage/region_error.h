@@ -7,6 +7,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <optional>
 #include <string_view>
 
@@ -32,6 +33,18 @@ bool IsDiskFull(const absl::Status& status);
 absl::Status ServerIsOverloaded(std::string_view reason, std::chrono::milliseconds backoff = {});
 // Returns the pause that an overloaded store has asked for, or zero after any other result.
 std::chrono::milliseconds BackoffOf(const absl::Status& status);
+
+// These bits of a cluster id have the number that operators see. A program may set the remaining
+// bit, so that its servers and those of other programs refuse each other's messages and data.
+inline constexpr uint64_t kClusterNumberBits = ~uint64_t{0} >> 1;
+
+struct ClusterIds {
+  uint64_t meant = 0;   // by the client
+  uint64_t actual = 0;  // of the server
+};
+// Returns "store not match" for a request that does not name the cluster of its server.
+absl::Status ForeignCluster(ClusterIds ids);
+bool IsForeignCluster(const absl::Status& status);
 
 // Returns the region error that `status` carries, if any.
 std::optional<errorpb::Error> RegionErrorOf(const absl::Status& status);

@@ -230,22 +230,11 @@ TEST_F(SecureStores, ChooseARandomClusterIdAndKeepIt) {
   EXPECT_EQ(id_after_start(1), first);
 }
 
-TEST_F(SecureStores, BeginTogetherWithoutAClusterIdAndWarn) {
-  for (int store = 1; store <= 3; ++store) {
-    Start(store, {{"--cluster.id", "0"}, {"--cluster.new", "true"}});
+TEST_F(SecureStores, NeedAClusterIdToBeginTogetherOrToRejoin) {
+  for (const char* start : {"--cluster.new", "--cluster.rejoin"}) {
+    EXPECT_TRUE(
+        Contains(Refusal(1, {{"--cluster.id", "0"}, {start, "true"}}), "such as --cluster.id "));
   }
-  const int leader = WaitForLeader();
-  EXPECT_EQ(StatusOf(leader)["store"]["cluster_id"], 1);
-  EXPECT_TRUE(Contains(running_.at(leader)->Errors(), "such as --cluster.id "));
-
-  const int lost = leader % 3 + 1;
-  End(lost, SIGKILL);
-  std::filesystem::remove_all(DataOf(lost));
-  Start(lost, {{"--cluster.id", "0"}, {"--cluster.rejoin", "true"}});
-  EXPECT_TRUE(
-      Eventually([&] { return ClientOf(lost, std::chrono::seconds(1))->Put("k", "v").ok(); }));
-  EXPECT_EQ(StatusOf(lost)["store"]["cluster_id"], 1);
-  EXPECT_TRUE(Contains(running_.at(lost)->Errors(), "in the /status of another store"));
 }
 
 }  // namespace

@@ -20,6 +20,7 @@
 #include "common/env/executor.h"
 #include "common/env/file_system.h"
 #include "common/server/server_main.h"
+#include "common/storage/region_error.h"
 #include "common/transport/grpc_transport.h"
 #include "lsm/db.h"
 #include "stage1-standalone/raw_handlers.h"
@@ -33,10 +34,6 @@
 #include "stage2-raftkv/server/region_report.h"
 
 namespace tinykv {
-
-// These bits of a cluster id have the number that operators see. A program may set the remaining
-// bit, so that its servers and those of other programs refuse each other's messages and data.
-inline constexpr uint64_t kClusterNumberBits = ~uint64_t{0} >> 1;
 
 // A data directory has this empty file if it has begun with the data of cluster.restore.
 inline constexpr char kRestoredFile[] = "RESTORED";
@@ -103,7 +100,7 @@ class StoreServer : public StageParts {
   // including its own.
   absl::StatusOr<Stores> Begin(const Server& server);
   // If the configuration has no cluster.id, takes it from the data, or chooses a random one for a
-  // new cluster. Several stores cannot agree on a random one, so they use 1, with a warning.
+  // new cluster. Several stores cannot agree on a random one, so they refuse to start.
   absl::Status CompleteClusterId(const Stores& stores);
   // Checks that the engines belong to this store. If no store has started with them yet,
   // initializes them for a new, joining or rejoining store, if the configuration allows this.

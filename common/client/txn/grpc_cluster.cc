@@ -71,8 +71,9 @@ asio::awaitable<absl::StatusOr<TxnResponse>> SendToRegion(Connection& connection
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<GrpcCluster>> GrpcCluster::Open(const ClientOptions& options) {
-  TKV_ASSIGN_OR_RETURN(auto connection, Connection::Open(options));
-  TKV_ASSIGN_OR_RETURN(auto timestamps, TimestampClient::Open(options));
+  const ClientOptions shared = WithBinding(options);
+  TKV_ASSIGN_OR_RETURN(auto connection, Connection::Open(shared));
+  TKV_ASSIGN_OR_RETURN(auto timestamps, TimestampClient::Open(shared));
   return std::unique_ptr<GrpcCluster>(
       new GrpcCluster(std::move(connection), std::move(timestamps), options.time_limit));
 }

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <set>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "common/base/key_codec.h"
@@ -11,6 +12,7 @@
 #include "common/client/key_at_bound.h"
 #include "common/client/raw_client.h"
 #include "graders/product/simulation/clients/shift.h"
+#include "graders/product/simulation/system/call.h"
 #include "graders/product/simulation/watches/running_stores.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage3-multiraft/product/ranges/cluster_caller.h"
@@ -217,6 +219,37 @@ absl::Status CheckHandover(Cluster& cluster, Database& database) {
                        client->Records().Scan(EncodeBytes(key), 1, ColumnFamily::kLock));
   if (!stored.empty() && stored.front().key == EncodeBytes(key)) return absl::OkStatus();
   return Unavailable("the lock of ", Quote(key), " is not stored");
+}
+
+absl::Status CheckLateRawPuts(Cluster& cluster) {
+  const std::string key = "late/raw";
+  ClientOptions options = cluster.OptionsOfClient();
+  options.batches_requests = false;  // The network delays only single calls.
+  const std::unique_ptr<RawClient> client = RawClient::Open(options).value();
+  const std::unique_ptr<RawClient> other = RawClient::Open(options).value();
+  auto& delay_of = cluster.network().delay_of;
+  const absl::Cleanup restore = [&delay_of, usual = delay_of] { delay_of = usual; };
+  for (const bool gives_up : {false, true}) {
+    TKV_RETURN_IF_ERROR(client->Put(key, "first"));
+    // An attempt that loses its connection arrives within its timeout.
+    const Duration arrival = cluster.Now() + (gives_up ? options.deadline + std::chrono::seconds(1)
+                                                       : options.deadline / 5);
+    bool holds = true;
+    delay_of = [&](Call& call) {
+      if (!holds || !call.path().ends_with("/RawPut")) return Duration::zero();
+      holds = gives_up;
+      if (!gives_up) cluster.world().After({}, [broken = call.connection()] { broken->Break(); });
+      return std::max(arrival - cluster.Now(), Duration::zero());
+    };
+    const absl::Status late = client->Put(key, "late");
+    delay_of = nullptr;
+    if (!gives_up) TKV_RETURN_IF_ERROR(late);
+    TKV_RETURN_IF_ERROR((gives_up ? other : client)->Put(key, "newest"));
+    Thread::Sleep(std::max(arrival - cluster.Now(), Duration::zero()) + std::chrono::seconds(1));
+    TKV_ASSIGN_OR_RETURN(const auto value, other->Get(key));
+    if (value != "newest") Found("a late raw put has overwritten a newer value");
+  }
+  return client->Delete(key);
 }
 
 absl::Status CheckNoStarvation(Cluster& cluster) {

@@ -40,6 +40,10 @@ absl::Status CheckLockOfBusyKeys(Cluster& cluster);
 // commit is a finding.
 absl::Status CheckCommitAfterBreak(Cluster& cluster);
 
+// A raw put arrives after its retry, or after its caller has given up. If it then overwrites a
+// newer value, that is a finding.
+absl::Status CheckLateRawPuts(Cluster& cluster);
+
 // The stores use no more space than a few keys need. REQUIRES: the tables are deleted.
 absl::Status CheckSpace(Cluster& cluster);
 

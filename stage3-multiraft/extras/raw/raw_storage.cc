@@ -144,9 +144,10 @@ asio::awaitable<absl::Status> RawStorage::Update(kvrpcpb::Context context,
   TKV_CO_ASSIGN_OR_RETURN(auto stored, co_await stored_.Reader(context));
   TKV_CO_ASSIGN_OR_RETURN(WriteSet decided, decide(*stored));
   // With this context, the write fails if another store has led the region since the read.
-  context = std::exchange(stored, nullptr)->context();
+  kvrpcpb::Context as_read = std::exchange(stored, nullptr)->context();
   if (decided.empty()) co_return absl::OkStatus();
-  co_return co_await stored_.Write(context, std::move(decided));
+  if (context.has_ticket()) *as_read.mutable_ticket() = context.ticket();
+  co_return co_await stored_.Write(as_read, std::move(decided));
 }
 
 }  // namespace tinykv

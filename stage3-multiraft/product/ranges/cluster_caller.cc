@@ -130,6 +130,7 @@ absl::StatusOr<ClusterCaller::Leader> ClusterCaller::FindLeaderOf(const std::str
   TKV_RETURN_IF_ERROR(
       WaitFor(InlineExecutor(), AskScheduler("/schedulerpb.Scheduler/GetStore", question, answer)));
   Leader leader = {.region = found.region(), .context = {}, .address = answer.store().address()};
+  leader.context.set_cluster_id((*scheduler_)->cluster_id());
   leader.context.set_region_id(found.region().id());
   *leader.context.mutable_region_epoch() = found.region().region_epoch();
   *leader.context.mutable_peer() = found.leader();

@@ -39,12 +39,15 @@ class ClusterCaller {
   asio::awaitable<absl::Status> Send(std::string address, std::string path, const Message& request,
                                      Message& response, Duration timeout);
 
-  // Sends `request` to the leading scheduler, twice if necessary. Sets its header, if it has one.
+  // Sends `request` to the leading scheduler, twice if necessary. Names the cluster in it.
   template <typename Request>
   asio::awaitable<absl::Status> AskScheduler(const char* path, Request& request,
                                              Message& response) {
     schedulerpb::RequestHeader* header = nullptr;
     if constexpr (requires { request.mutable_header(); }) header = request.mutable_header();
+    if constexpr (requires { request.mutable_context(); }) {
+      if (scheduler_.ok()) request.mutable_context()->set_cluster_id((*scheduler_)->cluster_id());
+    }
     return AskWithHeader(path, header, request, response);
   }
 

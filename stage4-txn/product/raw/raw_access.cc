@@ -54,7 +54,7 @@ class RawKeyAccess final : public RawAccess {
     };
     RawHandlers* const keys = &commands_.handlers();
     AddByMode(table.raw_get, std::bind_front(&RawHandlers::RawGet, keys),
-              std::bind_front(&RawKeyAccess::GetRecord, this));
+              std::bind_front(&RawHandlers::RawGet, &records()));
     AddByMode(table.raw_scan, std::bind_front(&RawKeyAccess::Scan, this), scan_records);
     AddByMode(table.raw_put, std::bind_front(&RawHandlers::CheckAndRawPut, keys));
     AddByMode(table.raw_delete, std::bind_front(&RawHandlers::RawDelete, keys));
@@ -91,15 +91,6 @@ class RawKeyAccess final : public RawAccess {
     TKV_RETURN_IF_ERROR(check_level_());
     if (mode == kvrpcpb::RawEncodedBounds) return absl::OkStatus();
     return FailedPrecondition(kEncodedBoundsText);
-  }
-
-  // An older client may mean a raw key. It should not learn that this key is missing.
-  RawCommands::Answer<kvrpcpb::RawGetResponse> GetRecord(const kvrpcpb::RawGetRequest& request) {
-    TKV_CO_ASSIGN_OR_RETURN(auto record, co_await records().RawGet(request));
-    if (!record.not_found()) co_return record;
-    const auto raw = co_await commands_.handlers().RawGet(request);
-    if (raw.ok() && !raw->not_found()) co_return NeedsRawMode();
-    co_return record;
   }
 
   RawCommands::Answer<kvrpcpb::RawScanResponse> Scan(const kvrpcpb::RawScanRequest& request) {

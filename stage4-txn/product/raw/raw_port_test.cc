@@ -108,8 +108,7 @@ TEST_F(RawPort, LeavesTheStoredRecordsToClientsWithoutAMode) {
   RawClient& older = client_->Records();
   EXPECT_EQ(older.Get(RawRecordKey(ColumnFamily::kDefault, "k")).value(), "1");
   EXPECT_EQ(older.Get("missing").value(), std::nullopt);
-  for (const absl::Status& status :
-       {older.Get("k").status(), older.Put("k", "2"), older.Delete("k")}) {
+  for (const absl::Status& status : {older.Put("k", "2"), older.Delete("k")}) {
     EXPECT_TRUE(Contains(status.ToString(), "needs a newer client")) << status;
   }
 }

@@ -4,6 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "common/client/cluster_binding.h"
 #include "common/env/coroutine.h"
 #include "tools/ctl/product/operator_commands.h"
 
@@ -17,8 +18,9 @@ struct StoreCompaction {
   absl::StatusOr<carepb::CompactResponse> answer = carepb::CompactResponse();
   uint64_t bytes_before = 0;
 
-  void Ask(const Session& session, const carepb::CompactRequest& request) {
+  void Ask(const Session& session, carepb::CompactRequest request) {
     if (!answer.ok()) return;
+    request.mutable_context()->set_cluster_id(session.options.cluster->id());
     session.deadline.RepeatWhileSilent([&] {
       answer = client.Ask(store.address, &care::CareClient::Stub::Compact, request);
       return answer.status();

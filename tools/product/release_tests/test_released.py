@@ -285,7 +285,7 @@ class CommandLinesTest(ScratchTest):
                 servers.start("tinyscheduler-server", *flags)
                 servers.wait_until("--address", store, *words)
 
-    def test_three_stores_without_a_cluster_id_elect_a_leader_despite_a_proxy(self):
+    def test_three_stores_elect_a_leader_despite_a_proxy(self):
         first = free_ports(3)
         places = {number: f"127.0.0.1:{first + number - 1}" for number in (1, 2, 3)}
         stores = ",".join(f"{number}={place}" for number, place in places.items())
@@ -293,7 +293,7 @@ class CommandLinesTest(ScratchTest):
             for number, place in places.items():
                 own = [f"--data={number}", f"--listen={place}", f"--cluster.store-id={number}"]
                 shared = ["--status-listen=127.0.0.1:0", f"--cluster.stores={stores}"]
-                servers.start("stage2-server", *own, *shared, "--cluster.new=true")
+                servers.start("stage2-server", *own, *shared, "--cluster.new=true", "--cluster.id=7")
             servers.wait_until("--address", places[1], "put", "a", "1")
             servers.wait_until("--address", places[2], "get", "a")
 

@@ -3,6 +3,7 @@
 #include <deque>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "common/client/attempt.h"
 #include "common/client/raw_client.h"
@@ -70,7 +71,7 @@ class RawKeys final : public Workload {
   // A Write is the running write of a client.
   struct Write {
     Operation* operation = nullptr;
-    int lost_attempts = 0;
+    std::vector<Operation*> repetitions = {};
   };
 
   std::string KeyOf(uint64_t number) const {
@@ -106,20 +107,21 @@ class RawKeys final : public Workload {
     const absl::Status status =
         sent.value ? client.Put(sent.key, *sent.value) : client.Delete(sent.key);
     const Write write = writing_.extract(number).mapped();
-    if (!status.ok() && write.lost_attempts == 0 && !MayHaveBeenWritten(status))
+    if (!status.ok() && write.repetitions.empty() && !MayHaveBeenWritten(status))
       recorded.key.clear();
     TKV_RETURN_IF_ERROR(status);
     recorded.returned = ++moment_;
+    for (Operation* repetition : write.repetitions) repetition->returned = moment_;
     cluster_.Note(Feature::kRawKeys);
     return absl::OkStatus();
   }
 
-  // A write whose answer is lost may take effect once more, at any later time. Readers would hardly
-  // see more than two repetitions, and each one slows down the search.
+  // A write whose answer is lost may take effect once more, but not after its call has succeeded.
+  // Readers would hardly see more than two repetitions, and each one slows down the search.
   void AddLostAttempt(int number) {
     const auto write = writing_.find(number);
-    if (write == writing_.end() || ++write->second.lost_attempts > 2) return;
-    history_.push_back(*write->second.operation);
+    if (write == writing_.end() || write->second.repetitions.size() == 2) return;
+    write->second.repetitions.push_back(&history_.emplace_back(*write->second.operation));
   }
 
   Cluster& cluster_;

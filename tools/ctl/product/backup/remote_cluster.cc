@@ -75,7 +75,7 @@ absl::StatusOr<std::vector<Response>> CallAll(Connection& connection,
 class RemoteCluster final : public ClusterAccess {
  public:
   RemoteCluster(ClientOptions options, std::function<void(const std::string&)> on_note)
-      : options_(std::move(options)), on_note_(std::move(on_note)) {
+      : options_(WithBinding(std::move(options))), on_note_(std::move(on_note)) {
     options_.executor = timers_.get();
   }
 

@@ -142,7 +142,8 @@ def test_each_order_of_two_calls_on_one_key(db, level):
                 if newest != 1:
                     db.put("k", str(newest))
                 for call in calls:
-                    result = getattr(txn, call)("k", *["7"] * (call == "put"))
+                    more = {"put": ["7"], "delete_range": [""]}.get(call, [])
+                    result = getattr(txn, call)("k", *more)
                     if call == "scan":
                         list(result)
                 txn.put("another", "1")
@@ -153,7 +154,7 @@ def test_each_order_of_two_calls_on_one_key(db, level):
 
 
 def test_delete_range_includes_keys_that_the_snapshot_lacks(db):
-    with db.transaction() as txn:
+    with db.transaction(isolation="snapshot") as txn:
         db.put("a1", "newer")
         txn.get_for_update("a1")
         txn.put("a2", "own")
@@ -191,6 +192,8 @@ def test_wrong_arguments_are_refused(db):
         (TypeError, lambda: txn.read_and_lock("ab", ["c"])),
         (ValueError, lambda: txn.read_and_lock(["a"], [""])),
         (ValueError, lambda: txn.delete_range()),
+        (ValueError, lambda: txn.delete_range("a")),
+        (ValueError, lambda: db.snapshot(at=int(time.time()))),
         (ValueError, lambda: txn.delete_range("z", "a")),
         (ValueError, lambda: db.lease("a", ttl=0)),
         (ValueError, lambda: db.transaction(isolation="")),
@@ -218,8 +221,7 @@ def test_refusals_have_codes(db, address):
     for refusal, text, kind in [
         (pb.REFUSAL_STORE_FAILURE, "any text", tkv.OutcomeUnknownError),
         (99, "a later store", tkv.OutcomeUnknownError),
-        (0, "an older store; it is unknown whether the write was done", tkv.OutcomeUnknownError),
-        (0, "an older store", tkv.RefusedError),
+        (pb.REFUSAL_BAD_REQUEST, "it is unknown whether the write was done", tkv.RefusedError),
     ]:
         answer = pb.RawPutResponse(error=text, refusal=refusal).SerializeToString()
         network.once("RawPut", lambda _send, answer=answer: answer)
@@ -274,7 +276,7 @@ def test_each_call_gives_up_while_the_stores_hang(connect):
     reads = [lease.acquire, lease.renew, lease.release, lambda: db.watch().poll(600)]
     reads += [lambda: db.raw.get("a"), lambda: db.raw.ttl("a"), lambda: list(db.raw.scan())]
     bodies = [lambda txn: txn.get("a"), lambda txn: txn.get_many(["a"])]
-    bodies += [lambda txn: txn.delete_range("a"), lambda txn: txn.add("a", wait=600)]
+    bodies += [lambda txn: txn.delete_range("a", ""), lambda txn: txn.add("a", wait=600)]
     bodies += [lambda txn: txn.require(lease), lambda txn: list(txn.scan())]
     writes = [lambda: db.put("a", ""), lambda: db.raw.put("a", ""), lambda: db.raw.delete("a")]
     writes += [lambda: db.raw.compare_and_swap("a", None, "")]

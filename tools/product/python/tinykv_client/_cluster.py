@@ -25,7 +25,7 @@ from ._workers import LOG, Workers
 
 Isolation = Literal["snapshot", "serializable"]
 
-DEFAULT_ADDRESS = "127.0.0.1:2379"
+DEFAULT_ADDRESS = "127.0.0.1:2379,127.0.0.1:20160"  # the default ports of a scheduler and a store
 DEFAULT_TIMEOUT = 20.0
 DEFAULT_LOCK_TTL = 3.0
 
@@ -174,7 +174,9 @@ class Connection:
         if self._is_closed:
             raise ClosedError("the database is closed")
         if self._cluster.is_inherited:
-            self._cluster = Cluster(self._cluster.options)
+            cluster = Cluster(self._cluster.options)
+            cluster.scheduler.known_id = self._cluster.scheduler.known_id
+            self._cluster = cluster
         return self._cluster
 
     def close(self) -> None:

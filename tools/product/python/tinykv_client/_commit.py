@@ -11,7 +11,6 @@ written nothing, and never will.
 
 from __future__ import annotations
 
-import re
 import time
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -36,9 +35,6 @@ _END_OF_TIME = 2**64 - 1
 _READ_BYTES_OF_PREWRITE_MAX = 128 << 10
 _BYTES_PER_RANGE = 100
 
-# An older store sends no codes. It checks these limits before it writes.
-_BEYOND_LIMIT = re.compile(r" bytes; (it must have 1 to|the limit is) \d+$")
-
 
 @dataclass(frozen=True)
 class Writes:
@@ -51,9 +47,7 @@ class Writes:
 
 
 def _may_take_effect(error: pb.KeyProblem) -> bool:
-    if error.refusal:
-        return Refusal(error.refusal) not in WITHOUT_EFFECT
-    return bool(error.abort) and not _BEYOND_LIMIT.search(error.abort)
+    return bool(error.abort) and Refusal(error.refusal) not in WITHOUT_EFFECT
 
 
 class Committer:

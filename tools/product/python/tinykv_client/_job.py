@@ -38,6 +38,7 @@ class Job:
         self.unanswered: set[Method[Any, Any]] = set()
         # An overloaded store has refused the last request, and the pause was up to this long.
         self.backoff_seconds = 0.0
+        self.was_refused_by_scheduler = False
         self._attempt_seconds = min(ATTEMPT_SECONDS, timeout / _ATTEMPT_SHARE)
         self.renew()
 

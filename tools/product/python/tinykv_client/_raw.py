@@ -15,8 +15,6 @@ from ._reads import PageSizes
 from ._regions import Route
 from ._runtime import Runtime
 
-# Older stores send no codes, but only these texts.
-_ENCODED_BOUNDS = "the regions have encoded bounds"
 _UNKNOWN_WRITE = "; it is unknown whether the write was done"
 
 _TTL_SECONDS_MAX = 2**32
@@ -132,14 +130,8 @@ class Raw:
             response, route = await self._cluster.router.call(job, method, request, bound)
             if not response.error:
                 return response, route
-            if response.refusal:
-                is_wrong_mode = response.refusal == pb.REFUSAL_ENCODED_BOUNDS
-                may_take_effect = Refusal(response.refusal) not in WITHOUT_EFFECT
-            else:
-                is_wrong_mode = response.error.startswith(_ENCODED_BOUNDS)
-                may_take_effect = response.error.endswith(_UNKNOWN_WRITE)
-            if is_encoded or not is_wrong_mode:
-                if may_take_effect:
+            if is_encoded or response.refusal != pb.REFUSAL_ENCODED_BOUNDS:
+                if Refusal(response.refusal) not in WITHOUT_EFFECT:
                     job.unanswered.add(method)
                 raise RefusedError(response.error, code=Refusal(response.refusal))
             self._cluster.has_encoded_bounds = True

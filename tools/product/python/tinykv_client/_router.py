@@ -14,8 +14,11 @@ from ._job import Job
 from ._protobuf import Message, Method
 from ._regions import Peer, Regions, Route
 from ._scheduler import Scheduler
+from ._tickets import Tickets
 
 _REGIONS_PER_LOOKUP = 64
+_RAW_WRITES = (pb.RAW_PUT, pb.RAW_PUT_WITH_TTL, pb.RAW_DELETE, pb.RAW_COMPARE_AND_SWAP)
+_BEFORE_WRITE = (pb.REFUSAL_BAD_REQUEST, pb.REFUSAL_WRONG_STATE, pb.REFUSAL_ENCODED_BOUNDS)
 _NO_STORE = "there is no store yet; start one with the scheduler's address in --cluster.scheduler"
 
 
@@ -24,9 +27,10 @@ class SeveralRegions(Exception):
 
 
 @lru_cache(maxsize=256)
-def _context_with_timeout(centiseconds: int) -> bytes:
-    """Returns a request that only tells the store how long the client waits (see Peer)."""
-    return pb.GetRequest(context=pb.Context(timeout_ms=10 * centiseconds)).SerializeToString()
+def _common_context(cluster_id: int, centiseconds: int) -> bytes:
+    """Returns a request that only names the cluster, and how long the client waits (see Peer)."""
+    context = pb.Context(cluster_id=cluster_id, timeout_ms=10 * centiseconds)
+    return pb.GetRequest(context=context).SerializeToString()
 
 
 class Router:
@@ -37,6 +41,7 @@ class Router:
         self._seeds = seeds
         self._scheduler = scheduler
         self._regions = Regions()
+        self._tickets = Tickets()
         self._addresses: dict[int, str] = {}  # of the stores, by their ids
         self._unreachable: set[int] = set()  # These stores have not answered since they failed.
         self._turns = itertools.count()
@@ -68,10 +73,10 @@ class Router:
                 await job.pause(UnavailableError(f"store {peer.store_id} has no known address"))
                 continue
             timeout = job.attempt_timeout_for(len(body))
-            context = peer.context + _context_with_timeout(int(100 * timeout))
+            context = peer.context + _common_context(self._scheduler.known_id, int(100 * timeout))
             sent = context + body + (update().SerializeToString() if update else b"")
             try:
-                answer = await job.runtime.call(address, method, sent, timeout)
+                response = await self._attempt(job, address, method, sent, timeout)
             except Failure as failure:
                 if failure.may_have_arrived:
                     job.unanswered.add(method)
@@ -80,7 +85,6 @@ class Router:
                 await job.pause_after(failure)
                 continue
             self._unreachable.discard(peer.store_id)
-            response: Any = method.response.FromString(answer)
             if not response.HasField("region_error"):
                 route.failures, job.backoff_seconds = 0, 0
                 return response, route
@@ -118,6 +122,31 @@ class Router:
                 await job.pause(UnavailableError(reason), is_hasty=True)
         return route
 
+    async def _attempt(
+        self, job: Job, address: str, method: Method[Any, Any], body: bytes, timeout: float
+    ) -> Any:
+        """Returns the response to one request. Raises the errors of Channels."""
+        if method not in _RAW_WRITES:
+            answer = await job.runtime.call(address, method, body, timeout)
+            return method.response.FromString(answer)
+        ticket = self._tickets.for_attempt(address, timeout)
+        body += pb.GetRequest(context=pb.Context(ticket=ticket)).SerializeToString()
+        is_open = True  # It remains so after an interrupt or a cancellation.
+        try:
+            answer = await job.runtime.call(address, method, body, timeout)
+            response: Any = method.response.FromString(answer)
+            has_failed = bool(response.error) and response.refusal not in _BEFORE_WRITE
+            is_open = has_failed or response.region_error.HasField("stale_command")
+        except Failure as failure:
+            is_open = failure.may_have_arrived
+            raise
+        finally:
+            if is_open:
+                self._tickets.abandon(ticket)
+        if response.region_error.HasField("fresh_ticket"):
+            self._tickets.renew(address, response.region_error.fresh_ticket)
+        return response
+
     def _learn_from_failure(self, failure: Failure, route: Route, asked: Peer) -> None:
         self._channels.doubt_quiet_names()
         route.pass_over(asked)
@@ -128,6 +157,8 @@ class Router:
 
     def _learn_from(self, error: pb.RegionError, route: Route, asked: Peer) -> bool:
         """Changes the routes after an error. Returns whether they are probably right now."""
+        if error.HasField("fresh_ticket"):
+            return True
         if error.not_leader.HasField("leader"):
             store_id = error.not_leader.leader.store_id
             if store_id not in self._addresses and is_address(error.not_leader.leader_address):
@@ -180,6 +211,9 @@ class Router:
         status = pb.StoreStatusResponse.FromString(answer)
         if status.cluster_id >> 63 and not status.has_transactions:
             return False  # This is a scheduler. Its region has no keys of clients.
+        if not self._scheduler.admits(status.cluster_id):
+            self._channels.doubt(address)
+            return False
         named = {store.id: store.address for store in status.stores if is_address(store.address)}
         self._addresses = self._addresses | named | {status.store_id: address}
         for peer in status.peers:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import threading
 import time
 from collections.abc import Callable, Sequence
 from functools import partial
@@ -18,6 +19,8 @@ from ._protobuf import Message, Method
 _MEMBERS_SECONDS_MAX = 10.0
 # If no address has ever accepted a connection, it is probably wrong.
 _FIRST_CONNECTION_SECONDS_MAX = 2.0
+# The highest bit of a cluster's id marks the group of its schedulers.
+_CLUSTER_NUMBER_BITS = 2**63 - 1
 
 
 def _address_of(member: pb.Member) -> str | None:
@@ -37,7 +40,9 @@ class Scheduler:
         self._leader: str | None = None
         self._suspect: str | None = None  # This member has failed last.
         self._asked_at = 0.0
-        self._cluster_id = 0
+        self.known_id = 0  # The client stays with the first cluster that tells its id.
+        self._binding = threading.Lock()
+        self._foreign: set[str] = set()  # These have named another cluster since the last answer.
         self._unreachable: set[str] = set()
         self._has_connected = False
 
@@ -47,10 +52,17 @@ class Scheduler:
         is_recent = time.monotonic() - self._asked_at <= _MEMBERS_SECONDS_MAX
         return is_recent and self._leader is not None
 
+    def admits(self, cluster_id: int) -> bool:
+        """Returns whether a server that tells this id is of our cluster, or knows none yet."""
+        number = cluster_id & _CLUSTER_NUMBER_BITS
+        with self._binding:
+            self.known_id = self.known_id or number
+        return number in (0, self.known_id)
+
     async def cluster_id(self, job: Job) -> int:
-        if not self._cluster_id:
+        if not self.known_id:
             await self.timestamp(job)
-        return self._cluster_id
+        return self.known_id
 
     async def timestamp(self, job: Job) -> int:
         """Returns a timestamp that is higher than all that existed before this call."""
@@ -59,7 +71,7 @@ class Scheduler:
             try:
                 if leader is None or time.monotonic() - self._asked_at > _MEMBERS_SECONDS_MAX:
                     leader = await self._find_leader(job)
-                return await job.runtime.timestamp(leader, self._cluster_id, job.attempt_timeout)
+                return await job.runtime.timestamp(leader, self.known_id, job.attempt_timeout)
             except Failure as failure:
                 self._forget(leader)
                 await self.pause_after(job, failure)
@@ -79,7 +91,7 @@ class Scheduler:
     ) -> Response:
         """Makes one attempt. `make` gets the header, and returns the request. Raises Failure."""
         leader = self._leader or await self._find_leader(job)
-        request = make(header=pb.RequestHeader(cluster_id=self._cluster_id))
+        request = make(header=pb.RequestHeader(cluster_id=self.known_id))
         try:
             return await self._call(job, leader, method, request)
         except Failure:
@@ -94,6 +106,10 @@ class Scheduler:
                 f"cannot connect to {', '.join(self._seeds)}; check that the cluster runs, and "
                 f"whether it needs TLS ({failure.message})"
             ) from None
+        if failure.code == Code.FAILED_PRECONDITION and not job.was_refused_by_scheduler:
+            # The leader's address may now belong to another cluster. The search for it tells.
+            job.was_refused_by_scheduler = True
+            return
         await job.pause_after(failure)
 
     def _forget(self, leader: str | None) -> None:
@@ -130,11 +146,14 @@ class Scheduler:
     def _learn(self, address: str, answer: pb.GetMembersResponse) -> None:
         # A store that has not reached the scheduler yet knows neither the cluster nor its members.
         cluster_id = answer.header.cluster_id
-        if cluster_id and self._cluster_id not in (0, cluster_id):
-            code = Code.FAILED_PRECONDITION if address in self._seeds else Code.UNAVAILABLE
+        if not self.admits(cluster_id):
+            self._foreign.add(address)
+            self._channels.doubt(address)
+            is_lost = self._foreign.issuperset(self._members)
+            code = Code.FAILED_PRECONDITION if is_lost else Code.UNAVAILABLE
             self._leader, self._suspect = None, address
-            raise Failure(address, code, f"this is cluster {cluster_id}, not {self._cluster_id}")
-        self._cluster_id = cluster_id or self._cluster_id
+            raise Failure(address, code, f"this is cluster {cluster_id}, not {self.known_id}")
+        self._foreign.clear()
         if members := list(filter(None, map(_address_of, answer.members))):
             self._members = list(dict.fromkeys([*members, *self._seeds]))
         if (leader := _address_of(answer.leader)) != self._leader:

@@ -1,0 +1,45 @@
+"""Gives each attempt of a raw write its ticket, so that the attempt cannot take effect late.
+
+stage2-raftkv/raftstore/extras/ticket_gate.h has the rules and their proof.
+"""
+
+from __future__ import annotations
+
+import threading
+import time
+
+from . import _messages as pb
+
+
+class Tickets:
+    """Keeps the last ticket of each store, and the client's fence. Thread-safety: safe."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._issued: dict[str, tuple[pb.WriteTicket, float]] = {}  # with the time of its receipt
+        self._fence = 0
+
+    def for_attempt(self, address: str, timeout: float) -> pb.WriteTicket:
+        """If the store has issued no ticket yet, it refuses the result, and issues one."""
+        now = time.monotonic()
+        issued, received_at = self._issued.get(address) or (pb.WriteTicket(), now)
+        lifetime = 0.99 * (now + timeout - received_at)  # The store's clock may run slower.
+        return pb.WriteTicket(
+            issuer=issued.issuer,
+            issued_ns=issued.issued_ns,
+            fence=self._fence,
+            lifetime_ns=int(1e9 * lifetime),
+        )
+
+    def renew(self, address: str, fresh: pb.WriteTicket) -> None:
+        """Keeps the ticket with which a store has refused an attempt."""
+        with self._lock:
+            self._fence = max(self._fence, fresh.fence)
+            kept, _ = self._issued.get(address) or (None, 0.0)
+            if kept is None or fresh.issuer != kept.issuer or fresh.issued_ns > kept.issued_ns:
+                self._issued[address] = (fresh, time.monotonic())
+
+    def abandon(self, ticket: pb.WriteTicket) -> None:
+        """Makes all later attempts shut out the one that has sent `ticket`, and may yet arrive."""
+        with self._lock:
+            self._fence = max(self._fence, min(ticket.fence + 1, 2**64 - 1))
