@@ -1,4 +1,4 @@
-"""Runs the tests of each released Python client, with its manual, on today's package."""
+"""Runs the tests of the last released Python client, with its manual, on today's package."""
 
 import os
 import subprocess
@@ -9,27 +9,28 @@ from product.python.tests.test_package import DEV, TEST_TOOLS
 from tests.helpers import ScratchTest
 from tinykv.workspace import here
 
-# The tests of 1.0.1 are those of 1.0.0.
-FOLDERS = {
-    "ea0b741b": "tools/tests/python_client",
-    "71fa1504": "tools/tests/python_client",
-    "d11efada": "tools/product/python/tests",
-    "119de00d": "tools/product/python/tests",
-}
+RELEASE = "119de00d"
+TESTS = "tools/product/python/tests"
 
-# These tests expect a wrong result, or the refusal of something that now works.
+# These tests expect a behaviour that the changelog's upgrade steps have ended.
 OUTDATED = [
-    # Only puts obey limits.key_bytes, so a longer key can be read and locked.
-    "asyncio_test.py::test_tasks_share_requests_and_get_their_own_answers",
-    "calls_test.py::test_refusals_have_codes",
-    "data_test.py::test_bad_input_is_refused_and_writes_nothing",
-    "locks_test.py::test_a_failure_at_one_key_releases_the_others",
-    # pack() now accepts a tuple as a part.
-    "calls_test.py::test_tuple_keys_keep_their_order_and_their_format",
-    # Release 1.1.0 refused these functions, or repeated them after they had ended their transaction
-    # and returned. Both broke right programs of 1.0.0, so run() now only warns.
-    "functions_test.py::test_a_conflict_is_retried_whatever_becomes_of_it",
-    "functions_test.py::test_work_that_is_only_returned_is_refused",
+    # They rely on snapshot isolation as the default, or on the text of an error.
+    "calls_test.py::test_delete_range_includes_keys_that_the_snapshot_lacks",
+    "serializable_test.py::test_a_scan_ends_with_its_transaction",
+    "serializable_test.py::test_nothing_is_committed_without_the_check",
+    # They delete a range without an end.
+    "calls_test.py::test_each_order_of_two_calls_on_one_key",
+    "calls_test.py::test_each_call_gives_up_while_the_stores_hang",
+    # Their functions leave work unfinished.
+    "functions_test.py::test_work_that_may_need_the_transaction_commits_with_a_warning",
+    # Their functions commit another transaction in several attempts.
+    "locks_test.py::test_run_ends_after_its_timeout_and_leaves_foreign_conflicts_alone",
+    "overload_test.py::test_a_transaction_goes_on_without_a_reservation_that_the_store_refuses",
+    "reservations_test.py::test_a_function_that_outlasts_any_reservation_makes_none",
+    "reservations_test.py::test_reservations_end_if_each_conflict_is_at_another_key",
+    "reservations_test.py::test_locks_shows_a_reservation_and_its_waiter",
+    "serializable_test.py::test_a_slow_transaction_does_not_starve",
+    "serializable_test.py::test_a_conflict_inside_the_function_leads_to_a_reservation",
 ]
 
 
@@ -38,21 +39,16 @@ class ReleasedTestsTest(ScratchTest):
     def test_they_pass_with_todays_package(self):
         libraries = [*own_client.NEWEST_LIBRARIES, *own_client.WEB_LIBRARIES, *TEST_TOOLS]
         python = own_client.installed(here(), f"{own_client.NAME}-old-tests", libraries)
-        for release, tests in FOLDERS.items():
-            with self.subTest(release):
-                self.run_tests(python, release, tests)
-
-    def run_tests(self, python, release, tests):
-        folder = self.root / release
+        folder = self.root / RELEASE
         folder.mkdir()
-        files = subprocess.check_output(["git", "archive", release], cwd=here().root)
+        files = subprocess.check_output(["git", "archive", RELEASE], cwd=here().root)
         subprocess.run(["tar", "-x", "-C", folder], input=files, check=True)
         (folder / "build").symlink_to(here().build("release").parent)
-        words = ["-q", "--tb=short", "-p", "no:cacheprovider", f"--rootdir={folder / tests}"]
+        words = ["-q", "--tb=short", "-p", "no:cacheprovider", f"--rootdir={folder / TESTS}"]
         words += (f"--deselect={name}" for name in OUTDATED)
         done = subprocess.run(
             [python, "-m", "pytest", *words],
-            cwd=folder / tests,
+            cwd=folder / TESTS,
             env=os.environ | {"TINYKV_DEV": str(DEV)},
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,

@@ -249,7 +249,7 @@ class Transfers(Subject):
     """Moves money from one region to another, in a session of tinykv-ctl.
 
     The library decides how to commit, so an older TinyKV must be measured with its own. Each build
-    has it in tinykv-ctl, which leaves its options at their defaults.
+    has it in tinykv-ctl, which leaves all options but the isolation level at their defaults.
     """
 
     ACCOUNTS = 50  # in each region
@@ -260,7 +260,8 @@ class Transfers(Subject):
         self._pairs = [(f"a/{n:04}", f"{self.BOUNDARY}/{n:04}") for n in range(self.ACCOUNTS)]
         self._next = itertools.cycle(self._pairs)
         self._commits = 0
-        self._child = arena.ctl.spawn("txn", text=False, stderr=subprocess.STDOUT)
+        words = ("txn", "--isolation=snapshot")
+        self._child = arena.ctl.spawn(*words, text=False, stderr=subprocess.STDOUT)
         stack.enter_context(self._child)
         stack.callback(self._child.kill)
         super().__init__(self._child.pid, pids_of(arena.servers))

@@ -52,7 +52,7 @@ def tinykv_txn(*where):
     database = tinykv_database(*where)
 
     def begin(pessimistic):
-        txn = database.transaction()
+        txn = database.transaction(isolation="snapshot")  # The checks are those of TiKV's clients.
 
         def lock(*keys):
             for key in keys:

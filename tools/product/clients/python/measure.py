@@ -16,6 +16,7 @@ import time
 from collections.abc import Awaitable, Callable
 from typing import Any
 
+LEVEL = "snapshot"  # TiKV's client has no other level.
 OWN = "tinykv-client"
 WARM_UP_SECONDS = 0.3
 LARGE_VALUE = b"v" * 100
@@ -27,7 +28,7 @@ def plus_one(value: bytes | None) -> bytes:
 
 def blocking_steps(client: str, address: str) -> dict[str, Callable[[bytes], object]]:
     if client == OWN:
-        database = importlib.import_module("tinykv_client").Database(address)
+        database = importlib.import_module("tinykv_client").Database(address, isolation=LEVEL)
         begin, read = database.transaction, database.get
     else:
         peer = importlib.import_module("tikv_client").TransactionClient.connect([address])
@@ -45,7 +46,7 @@ def blocking_steps(client: str, address: str) -> dict[str, Callable[[bytes], obj
 
 
 async def own_steps(address: str) -> dict[str, Callable[[bytes], Awaitable[object]]]:
-    database = importlib.import_module("tinykv_client").AsyncDatabase(address)
+    database = importlib.import_module("tinykv_client").AsyncDatabase(address, isolation=LEVEL)
 
     async def increment(key: bytes) -> None:
         async with database.transaction() as txn:

@@ -38,7 +38,7 @@ def plus_one(value: bytes) -> bytes:
 def database(kind: str, address: str) -> Any:
     """Returns the database that all threads or tasks share."""
     package = importlib.import_module("tinykv_client")
-    return getattr(package, kind)(address, isolation="serializable")
+    return getattr(package, kind)(address)
 
 
 def own_step(address: str, kind: str, key: bytes) -> Step:

@@ -106,7 +106,7 @@ def commits(db: Database, address: str, count: int) -> Work:
 
 
 def main(address: str) -> None:
-    with Database(address, isolation="serializable") as db:
+    with Database(address) as db:
         for prepare, size in ((jobs, 200), (sessions, 600), (commits, 16_000)):
             for count in (size, 10 * size):
                 work = prepare(db, address, count)

@@ -101,7 +101,7 @@ def main() -> None:
     if options.jobs < 1:
         parser.error("--jobs must be at least 1")
     try:
-        with Database(options.address, lock_ttl=1, isolation="serializable") as db:
+        with Database(options.address, lock_ttl=1) as db:
             if options.work_on:
                 work_forever(db, options.work_on)
             else:

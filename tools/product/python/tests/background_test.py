@@ -134,7 +134,7 @@ class BackgroundTest(ClusterTest):
     has_faults = False
 
     def connect(self):
-        options = {"isolation": "serializable", "lock_ttl": 1, "timeout": 60}
+        options = {"lock_ttl": 1, "timeout": 60}
         return self.enterContext(tkv.Database(self.scheduler.address, **options))
 
     def test_the_recipes_outlast_old_versions_and_a_killed_store(self):

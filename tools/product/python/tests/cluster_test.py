@@ -91,15 +91,15 @@ class Appends:
 class FaultsTest(ClusterTest):
     def test_the_history_of_a_bad_day_has_snapshot_isolation(self):
         self.begin(schedulers=3)
-        load = Appends()
+        load, options = Appends(), {"lock_ttl": 1, "isolation": "snapshot"}
 
         async def run_tasks():
-            async with tkv.AsyncDatabase(self.stores[0].address, lock_ttl=1) as db:
+            async with tkv.AsyncDatabase(self.stores[0].address, **options) as db:
                 await asyncio.gather(*(load.in_task(db, random.Random(n)) for n in range(4)))
 
         # This client gives up early, so that some of its outcomes are unknown.
-        hasty = tkv.Database(self.schedulers[1].address, timeout=0.5, lock_ttl=1)
-        with tkv.Database(self.scheduler.address, lock_ttl=1) as db, hasty:
+        hasty = tkv.Database(self.schedulers[1].address, timeout=0.5, **options)
+        with tkv.Database(self.scheduler.address, **options) as db, hasty:
             db.delete("a")  # begin() has written it.
             stream = db.watch()
             with ThreadPoolExecutor(5) as pool:

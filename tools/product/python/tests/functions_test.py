@@ -5,7 +5,6 @@ import contextlib
 import functools
 import itertools
 import threading
-import warnings
 import weakref
 from concurrent.futures import Future
 
@@ -132,6 +131,7 @@ DELAYS = [
     lambda txn: itertools.starmap(txn.put, ["ab"]),
     lambda txn: enumerate(itertools.chain(generator(txn))),
     lambda txn: functools.partial(write, txn),
+    lambda txn: lambda: write(txn),
     lambda txn: threading.Thread(target=write, args=(txn,)),
     lambda txn: [1, coroutine(txn)],
     lambda txn: {"steps": generator(txn)},
@@ -179,7 +179,7 @@ def failed_future(_txn):
     return future
 
 
-def test_work_that_may_need_the_transaction_commits_with_a_warning(db, address):
+def test_work_that_may_need_the_transaction_is_refused(db, address):
     right = [lambda txn: Future(), failed_future, lambda txn: (txn.timestamp for _ in "ab")]
     only_async = [coroutine, lambda txn: asyncio.get_running_loop().create_future()]
     calls = [functools.partial(db.run, body_with, one) for one in DELAYS + right]
@@ -188,15 +188,32 @@ def test_work_that_may_need_the_transaction_commits_with_a_warning(db, address):
         for one in DELAYS + right + only_async
     ]
     for call in calls:
-        with warnings.catch_warnings(), pytest.raises(tkv.UnfinishedWorkWarning):
-            warnings.simplefilter("error", tkv.UnfinishedWorkWarning)
-            call()
+        pytest.raises(TypeError, call)
         assert db.get("early") is None
-        with pytest.warns(tkv.UnfinishedWorkWarning) as caught:
-            call()
-        assert caught.pop(tkv.UnfinishedWorkWarning).filename == __file__
+
+
+def test_a_task_or_a_thread_that_still_has_the_transaction_is_refused(db, address):
+    def start_thread(txn, argument):
+        threading.Thread(target=lambda _: is_over.wait(60), args=(argument(txn),)).start()
+
+    async def wait(_argument):
+        await asyncio.sleep(60)
+
+    async def start_task(txn, argument):
+        txn.put("early", "1")
+        tasks.append(asyncio.create_task(wait(argument(txn))))
+        kept.append(txn)
+
+    is_over, tasks, kept = threading.Event(), [], []
+    try:
+        pytest.raises(TypeError, db.run, start_thread, lambda txn: txn).match("unfinished Thread")
+        pytest.raises(TypeError, run_async, address, start_task, lambda txn: txn).match("Task")
+        assert db.get("early") is None
+        db.run(start_thread, kept.append)
+        run_async(address, start_task, lambda txn: txn.timestamp)
         assert db.get("early") == b"1"
-        db.delete("early")
+    finally:
+        is_over.set()
 
 
 def test_the_check_runs_no_code_of_a_result(db):
@@ -232,7 +249,6 @@ def test_a_function_that_ends_its_transaction_after_a_conflict_is_not_retried(db
             assert call() == "taken"
 
 
-@pytest.mark.filterwarnings("ignore::tinykv_client.UnfinishedWorkWarning")
 def test_a_lock_that_is_cancelled_before_it_began_is_not_needed(db, address):
     async def body(txn, lock, waits):
         txn.put("a", str(next(numbers)))
@@ -273,6 +289,8 @@ def test_a_forgotten_await_commits_nothing(db, address):
             job = await queue.take()
             for call in [
                 lambda txn: txn.rollback(),
+                lambda txn: txn.get("a"),
+                lambda txn: txn.get_many(["a"]),
                 lambda txn: txn.get_for_update("a"),
                 lambda txn: txn.get_many_for_update(["a"]),
                 lambda txn: txn.read_and_lock(["b"], ["a"]),

@@ -11,7 +11,16 @@ import pytest
 import tinykv_client as tkv
 from tinykv_client import _messages as pb
 
-from .tools import Network, commits, locked_keys, lose_answer, lose_request, split, wait_until
+from .tools import (
+    Network,
+    commits,
+    locked_keys,
+    lose_answer,
+    lose_request,
+    rival,
+    split,
+    wait_until,
+)
 
 
 def write_both(txn, value="new"):
@@ -46,7 +55,7 @@ def test_threads_lose_no_increment(db, connect, address, read):
 def test_run_ends_after_its_timeout_and_leaves_foreign_conflicts_alone(db, connect):
     def always_loses(txn):
         txn.put("a", "lost")
-        db.put("a", "won")
+        rival(db.put, "a", "won")
 
     def raises(txn):
         calls.append(txn)

@@ -4,7 +4,7 @@ import pytest
 import tinykv_client as tkv
 from tinykv_client import _messages as pb
 
-from .tools import Network, split
+from .tools import Network, rival, split
 
 
 def refuse(_send):
@@ -43,10 +43,10 @@ def test_a_transaction_goes_on_without_a_reservation_that_the_store_refuses(db, 
         txn.put("k", "own")
         if len(attempts) < 7:
             attempts.append(txn)
-            db.put("k", "other")
+            rival(db.put, "k", "other")
 
     crowded = pb.RangesResponse(error=pb.KeyProblem(retryable="too many"))
-    client, attempts = connect(isolation="serializable"), []
+    client, attempts = connect(), []
     network = Network(client)
     network.rules["KvReserve"] = lambda _send: crowded.SerializeToString()
     client.run(overwrite)

@@ -17,7 +17,7 @@ from .tools import Network, code_of, commits, is_gone, lose_answer, lose_request
 
 CLIENTS = 5
 CITIES = ("Suzhou", "Bern")
-OPTIONS = {"isolation": "serializable", "lock_ttl": 1, "timeout": 60}
+OPTIONS = {"lock_ttl": 1, "timeout": 60}
 
 page = code_of("transactions.md")
 
@@ -51,7 +51,7 @@ def test_run_once_finds_a_commit_whose_outcome_was_unknown(connect):
             network.rules.clear()
             raise
 
-    db = connect(timeout=1, isolation="serializable")
+    db = connect(timeout=1)
     network = Network(db)
     network.once("KvPrewrite", lose_answer, then=lose_request)
     assert page.run_once(SimpleNamespace(run=run), "id", page.next_ticket) == 1

@@ -7,12 +7,12 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from tinykv_client import _serializable
 
-from .tools import BIN, ROOT, Network, ctl, python_blocks, wait_until
+from .tools import BIN, ROOT, Network, ctl, python_blocks, rival, wait_until
 
 
 @pytest.fixture
 def office(connect):
-    return connect(isolation="serializable", timeout=60)
+    return connect(timeout=60)
 
 
 def reservations(address):
@@ -23,7 +23,7 @@ def test_a_function_that_outlasts_any_reservation_makes_none(db, office, monkeyp
     def report(txn):
         attempts.append(list(txn.scan(prefix="order/")))
         if len(attempts) < 7:
-            db.put("order/1", "tea")
+            rival(db.put, "order/1", "tea")
         time.sleep(0.05)
         txn.put("total", "1")
 
@@ -39,7 +39,7 @@ def test_reservations_end_if_each_conflict_is_at_another_key(db, office, address
         attempts.append(key := f"news/{len(attempts)}")
         txn.get(key)
         if len(attempts) < 9:
-            db.put(key, "changed")
+            rival(db.put, key, "changed")
         else:
             assert "KvReserve" in network.calls
             assert not renewals
@@ -64,7 +64,7 @@ def test_locks_shows_a_reservation_and_its_waiter(db, office, address, monkeypat
         list(txn.scan(prefix="order/"))
         txn.put("total", "1")
         if "KvReserve" not in network.calls:
-            db.put("order/1", "tea")
+            rival(db.put, "order/1", "tea")
         elif not shown:
             writes.append(pool.submit(db.put, "order/2", "rice"))
             wait_until(lambda: any("waits" in one for one in reservations(address)))

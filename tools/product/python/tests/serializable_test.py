@@ -13,12 +13,16 @@ from tinykv_client._channels import Code, Failure
 from tinykv_client._keys import Range
 from tinykv_client._serializable import merged
 
-from .tools import Network, commits, locked_keys, lose_answer, lose_request, split, wait_until
-
-
-@pytest.fixture
-def db(connect):
-    return connect(isolation="serializable")
+from .tools import (
+    Network,
+    commits,
+    locked_keys,
+    lose_answer,
+    lose_request,
+    rival,
+    split,
+    wait_until,
+)
 
 
 def test_merged_ranges_have_the_same_keys():
@@ -79,9 +83,10 @@ def test_a_scan_ends_with_its_transaction(db):
     with db.transaction() as txn:
         begun, untouched = txn.scan(), txn.scan()
         next(begun)
+        txn.put("c", "1")
     pytest.raises(tkv.ClosedError, next, begun)
     pytest.raises(tkv.ClosedError, next, untouched)
-    assert len(list(db.run_with("snapshot", tkv.Transaction.scan))) == 2
+    assert len(list(db.run(tkv.Transaction.scan))) == 3  # It has written nothing.
 
 
 def test_readers_and_small_transactions_need_no_further_call(db):
@@ -116,12 +121,12 @@ def test_nothing_is_committed_without_the_check(db, connect, address):
 
     split(address, "m")
     for rule, kind, text in [
-        (lack_the_call, tkv.RefusedError, "too old for serializable"),
+        (lack_the_call, tkv.RefusedError, 'isolation="snapshot"'),
         (lose_answer, tkv.UnavailableError, "gave up"),
     ]:
         with connect(timeout=1) as writer, pytest.raises(kind, match=text):
             Network(writer).rules["KvCheckReads"] = rule
-            writer.run_with("serializable", lambda txn: (txn.get("z"), txn.put("a", "1")))
+            writer.run(lambda txn: (txn.get("z"), txn.put("a", "1")))
         assert (locked_keys(address), db.get("a")) == ([], None)
 
 
@@ -145,7 +150,7 @@ def test_a_slow_transaction_does_not_starve(connect, address, level, target):
         if "KvReserve" in network.calls:
             attempts.append(txn)
         else:
-            others.put("n", "2")  # It must fail, however slow the writers are.
+            rival(others.put, "n", "2")  # It must fail, however slow the writers are.
         time.sleep(0.2)
 
     split(address, "m")
@@ -169,7 +174,7 @@ def test_a_conflict_inside_the_function_leads_to_a_reservation(connect, level):
     def reset(txn):
         txn.put("k", "0")
         if "KvReserve" not in network.calls:
-            others.put("k", "5")
+            rival(others.put, "k", "5")
         return txn.add("k")
 
     db, others = connect(isolation=level), connect()

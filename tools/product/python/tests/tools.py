@@ -1,5 +1,6 @@
 """Helps the tests to split regions, to see locks, and to lose messages."""
 
+import contextvars
 import json
 import os
 import re
@@ -33,6 +34,11 @@ def web_service(address):
     code = python_blocks(ROOT / "docs/use/python.md")[-1]
     exec(code.replace("127.0.0.1:2379", address), vars(names))
     return names
+
+
+def rival(call, *arguments):
+    """Makes a call as another client would, even if the function of a run() is running."""
+    return contextvars.Context().run(call, *arguments)
 
 
 def wait_until(holds):

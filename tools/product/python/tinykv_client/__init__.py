@@ -1,6 +1,6 @@
 """A client for TinyKV, for threads and for asyncio. TinyKV's docs/use/python.md is its guide.
 
-    with Database("127.0.0.1:2379", isolation="serializable") as db:
+    with Database("127.0.0.1:2379") as db:
         with db.transaction() as txn:
             txn.put("city", "Suzhou")
         print(db.get("city"))

@@ -16,6 +16,7 @@ from collections.abc import (
 from datetime import datetime
 from typing import Any, Concatenate
 
+from ._attempts import ATTEMPTS, separate_write
 from ._blocking_api import BaseLease, BufferedWrites, candidate_of
 from ._changes import Changes, Commit
 from ._channels import Tls
@@ -28,7 +29,7 @@ from ._cluster import (
     Isolation,
     Options,
 )
-from ._functions import check_function, check_result, checked_awaitable, warn
+from ._functions import FunctionCall, check_function, checked_awaitable
 from ._keys import Data, KeyDict, Pair, Range
 from ._leases import DEFAULT_LEASE_TTL, Candidate
 from ._raw import Raw, RawCursor, Swap
@@ -97,15 +98,15 @@ class AsyncSnapshot:
 class AsyncTransaction(AsyncSnapshot, BufferedWrites):
     """A Transaction for asyncio. Several tasks may use it, and its locks are taken in turn.
 
-    put(), delete() and lock() take no await. If that of rollback(), or of a call that writes or
-    locks, is forgotten, the commit raises TypeError.
+    put(), delete() and lock() take no await. If that of another call is forgotten, the commit
+    raises TypeError.
     """
 
     def __init__(self, txn: Txn) -> None:
         super().__init__(txn)
         self._txn = txn
         self._turn = asyncio.Lock()
-        self._lock_calls: list[tuple[str, Coroutine[Any, Any, Any]]] = []  # These have not begun.
+        self._unbegun: dict[object, tuple[str, Coroutine[Any, Any, Any]]] = {}  # reads and locks
 
     async def __aenter__(self) -> AsyncTransaction:
         return self
@@ -114,8 +115,21 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
         if error is not None:  # A rollback need not wait for a lock that another task wants.
             return await self._txn.leave(error)
         async with self._turn:
-            await self._check_lock_calls()
+            self._check_unbegun()
             await self._txn.leave(None)
+
+    @inspect.markcoroutinefunction
+    def get(self, key: Data) -> Coroutine[Any, Any, bytes | None]:
+        """Returns the value, or None if the key does not exist."""
+        return self._cancellable("get", lambda: self._txn.get(key))
+
+    @inspect.markcoroutinefunction
+    def get_many(self, keys: Iterable[Data]) -> Coroutine[Any, Any, KeyDict[bytes]]:
+        """Returns those keys that exist, with their values, in the order of `keys`.
+
+        Snapshot.get_many() has the details.
+        """
+        return self._cancellable("get_many", lambda: self._txn.get_many(keys))
 
     @inspect.markcoroutinefunction
     def get_for_update(
@@ -185,7 +199,7 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
         Transaction.commit() has the details.
         """
         async with self._turn:
-            await self._check_lock_calls()
+            self._check_unbegun()
             return await self._txn.commit()
 
     @inspect.markcoroutinefunction
@@ -208,30 +222,32 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
         return call()
 
     def _lock_call[T](self, name: str, work: Callable[[], Awaitable[T]]) -> Coroutine[Any, Any, T]:
-        """Works like _before_commit() for a lock, which the caller may turn out not to need."""
-
-        async def call() -> T:
-            self._lock_calls.remove(entry)
+        async def in_turn() -> T:
             async with self._turn:
                 return await work()
 
-        entry = (name, call())
-        self._lock_calls.append(entry)
-        return entry[1]
+        return self._cancellable(name, in_turn)
 
-    async def _check_lock_calls(self) -> None:
-        """Lets the commit fail only for a lock that was neither cancelled nor given to a task."""
-        for name, call in self._lock_calls if not self._txn.has_ended else ():
-            if inspect.getcoroutinestate(call) != inspect.CORO_CREATED:
-                continue
-            if all(task.get_coro() is not call for task in asyncio.all_tasks()):
+    def _cancellable[T](
+        self, name: str, work: Callable[[], Awaitable[T]]
+    ) -> Coroutine[Any, Any, T]:
+        """Returns a coroutine for `work`, which must begin or be cancelled before the commit."""
+
+        async def call() -> T:
+            del self._unbegun[ticket]
+            return await work()
+
+        ticket, coroutine = object(), call()
+        self._unbegun[ticket] = (name, coroutine)
+        return coroutine
+
+    def _check_unbegun(self) -> None:
+        """Lets the commit fail for a read or a lock that has neither begun nor been cancelled."""
+        for name, call in self._unbegun.values():
+            tasks = (task for task in asyncio.all_tasks() if task.get_coro() is call)
+            is_waiting = inspect.getcoroutinestate(call) == inspect.CORO_CREATED
+            if is_waiting and not any(task.cancelling() for task in tasks):
                 self._txn.unawaited.append(name)
-                continue
-            try:
-                warn(f"the transaction commits before its task for {name}() has begun")
-            except Warning:  # Warnings are errors.
-                await self._txn.rollback()
-                raise
 
 
 class _Beginning:
@@ -323,11 +339,13 @@ class AsyncRawKeys:
 
     async def put(self, key: Data, value: Data, *, ttl: int | None = None) -> None:
         """Sets a value, which expires after `ttl` seconds unless that is None."""
-        await self._raw().put(key, value, ttl)
+        with separate_write(ATTEMPTS.get()):
+            await self._raw().put(key, value, ttl)
 
     async def delete(self, key: Data) -> None:
         """Deletes a key, which need not exist."""
-        await self._raw().delete(key)
+        with separate_write(ATTEMPTS.get()):
+            await self._raw().delete(key)
 
     async def ttl(self, key: Data) -> int | None:
         """Returns the remaining seconds, 0 if the key never expires, or None if it is missing."""
@@ -337,7 +355,8 @@ class AsyncRawKeys:
         self, key: Data, expected: Data | None, value: Data | None, *, ttl: int | None = None
     ) -> Swap:
         """Writes `value` only if the key has the value `expected`. None stands for no key."""
-        return await self._raw().compare_and_swap(key, expected, value, ttl)
+        with separate_write(ATTEMPTS.get()):
+            return await self._raw().compare_and_swap(key, expected, value, ttl)
 
     def scan(
         self,
@@ -366,7 +385,7 @@ class AsyncDatabase:
         lock_ttl: float = DEFAULT_LOCK_TTL,
         tls: Tls | None = None,
         token: str | None = None,
-        isolation: Isolation = "snapshot",
+        isolation: Isolation = "serializable",
     ) -> None:
         """Takes the same arguments as Database."""
         self._connection = Connection(Options.of(address, timeout, lock_ttl, tls, token, isolation))
@@ -416,8 +435,9 @@ class AsyncDatabase:
                 txn = AsyncTransaction(await retries.begin(cluster, cluster.asyncio, isolation))
                 try:
                     async with txn:
-                        result = await checked_awaitable(function(txn, *args, **kwargs))
-                        check_result(function, result, txn, txn._txn)
+                        with FunctionCall(function, txn, retries.attempt_of(txn._txn)) as call:
+                            result = await checked_awaitable(function(txn, *args, **kwargs))
+                        call.check_result(result, txn._txn)
                         retries.check_turn(txn._txn)
                         return result
                 except Exception as error:
@@ -492,7 +512,8 @@ class _AsyncRunner:
         return self._database._connection.cluster()
 
     async def run[T](self, body: Body[T]) -> T:
-        return await self._database.run_with("snapshot", lambda txn: body(txn._txn))
+        with ATTEMPTS.set(()):
+            return await self._database.run_with("snapshot", lambda txn: body(txn._txn))
 
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)

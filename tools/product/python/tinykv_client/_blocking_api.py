@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from datetime import datetime
 from typing import Concatenate
 
+from ._attempts import ATTEMPTS, separate_write
 from ._changes import Changes, Commit
 from ._channels import Tls
 from ._cluster import (
@@ -19,7 +20,7 @@ from ._cluster import (
     Isolation,
     Options,
 )
-from ._functions import check_function, check_result
+from ._functions import FunctionCall, check_function
 from ._keys import Data, KeyDict, Pair, Range
 from ._leases import DEFAULT_LEASE_TTL, Candidate
 from ._raw import Raw, RawCursor, Swap
@@ -82,7 +83,8 @@ class Snapshot:
 
         An empty `end` is no end. The iterator reads one page at a time. In a transaction, it shows
         the writes that were made before this call. A serializable transaction protects the range
-        as far as the iterator has come. After its end, the iterator raises ClosedError.
+        as far as the iterator has come. So the iterator raises ClosedError after the end of such a
+        transaction, unless that has committed without writes.
         """
         return items_of(self._reader.scan(Range.of(start, end, prefix), limit, reverse))
 
@@ -192,7 +194,8 @@ class Transaction(Snapshot, BufferedWrites):
     ) -> None:
         """Deletes the keys that this transaction can see in a range, which is given as for scan().
 
-        If another transaction adds a key there meanwhile, a serializable one has a conflict. Under
+        The range needs an `end` or a `prefix`. With end="", it has all keys from `start` on. If
+        another transaction adds a key there meanwhile, a serializable one has a conflict. Under
         snapshot isolation, that key stays. After an error, nothing is deleted.
         """
         finish(self._txn.delete_range(start, end, prefix))
@@ -300,7 +303,7 @@ class ChangeStream:
 class RawKeys:
     """Keys without transactions. They are separate from the keys of transactions.
 
-    After a lost answer, a write is repeated. So it may take effect twice, or late.
+    After a lost answer, a write is repeated. So it may take effect twice during its call.
     """
 
     def __init__(self, connection: Connection) -> None:
@@ -312,11 +315,13 @@ class RawKeys:
 
     def put(self, key: Data, value: Data, *, ttl: int | None = None) -> None:
         """Sets a value, which expires after `ttl` seconds unless that is None."""
-        finish(self._raw().put(key, value, ttl))
+        with separate_write(ATTEMPTS.get()):
+            finish(self._raw().put(key, value, ttl))
 
     def delete(self, key: Data) -> None:
         """Deletes a key, which need not exist."""
-        finish(self._raw().delete(key))
+        with separate_write(ATTEMPTS.get()):
+            finish(self._raw().delete(key))
 
     def ttl(self, key: Data) -> int | None:
         """Returns the remaining seconds, 0 if the key never expires, or None if it is missing."""
@@ -326,7 +331,8 @@ class RawKeys:
         self, key: Data, expected: Data | None, value: Data | None, *, ttl: int | None = None
     ) -> Swap:
         """Writes `value` only if the key has the value `expected`. None stands for no key."""
-        return finish(self._raw().compare_and_swap(key, expected, value, ttl))
+        with separate_write(ATTEMPTS.get()):
+            return finish(self._raw().compare_and_swap(key, expected, value, ttl))
 
     def scan(
         self,
@@ -358,7 +364,7 @@ class Database:
         lock_ttl: float = DEFAULT_LOCK_TTL,
         tls: Tls | None = None,
         token: str | None = None,
-        isolation: Isolation = "snapshot",
+        isolation: Isolation = "serializable",
     ) -> None:
         """`address` is HOST:PORT of a scheduler or a store, or a list of them, also with commas.
 
@@ -366,9 +372,9 @@ class Database:
         and each part of a commit. If this process dies or stalls, others may remove its locks
         after `lock_ttl` seconds.
 
-        `isolation` is the level of its transactions. With "snapshot", a commit fails if another
-        transaction has changed a key that this one writes. With "serializable", it also fails if a
-        key or a range that it has read has changed.
+        `isolation` is the level of its transactions. With "serializable", a commit fails if another
+        transaction has changed a key or a range that this one has read or written. With "snapshot",
+        only the written keys count.
         """
         self._connection = Connection(Options.of(address, timeout, lock_ttl, tls, token, isolation))
         self.raw = RawKeys(self._connection)
@@ -404,9 +410,12 @@ class Database:
         effects than its writes. It also begins again if the function has caught or wrapped the
         conflict, but never after its commit has raised OutcomeUnknownError.
 
-        If the function returns work that may still need the transaction, such as a generator, it
-        commits without that work, and gives an UnfinishedWorkWarning. If the function calls
-        commit() or rollback() itself and then returns, it only returns the result.
+        If the function writes beside its transaction, such as with a nested run() or put(), and an
+        earlier attempt has done so too, that call raises RuntimeError.
+
+        If the function leaves work that may still need the transaction, such as a generator or a
+        task, this call raises TypeError and commits nothing. If the function calls commit() or
+        rollback() itself and then returns, it only returns the result.
         """
         return self.run_with(None, function, *args, **kwargs)
 
@@ -427,11 +436,12 @@ class Database:
                 txn = Transaction(finish(retries.begin(cluster, cluster.blocking, isolation)))
                 try:
                     with txn:
-                        result = function(txn, *args, **kwargs)
+                        with FunctionCall(function, txn, retries.attempt_of(txn._txn)) as call:
+                            result = function(txn, *args, **kwargs)
                         if inspect.iscoroutine(result):
                             result.close()
                             raise TypeError("an async function needs AsyncDatabase.run()")
-                        check_result(function, result, txn, txn._txn)
+                        call.check_result(result, txn._txn)
                         retries.check_turn(txn._txn)
                     retries.end()
                     return result
@@ -476,7 +486,10 @@ class Database:
         return ChangeStream(Changes(cluster, cluster.blocking, keys, timestamp))
 
     def get(self, key: Data) -> bytes | None:
-        """Returns what a new snapshot has at one key. It usually needs only one round trip."""
+        """Returns what a new snapshot has at one key. It usually needs only one round trip.
+
+        In the function of a serializable run(), the key counts as read by that transaction.
+        """
         cluster = self._connection.cluster()
         return finish(get_newest(cluster, cluster.blocking, key))
 
@@ -505,7 +518,8 @@ class _BlockingRunner:
         return self._database._connection.cluster()
 
     async def run[T](self, body: Body[T]) -> T:
-        return self._database.run_with("snapshot", lambda txn: finish(body(txn._txn)))
+        with ATTEMPTS.set(()):
+            return self._database.run_with("snapshot", lambda txn: finish(body(txn._txn)))
 
     async def sleep(self, seconds: float) -> None:
         time.sleep(seconds)

@@ -65,6 +65,7 @@ class Claim:
         """Returns False if the job needs no more renewals."""
         cluster = self._runner.cluster()
         txn = await Txn.begin(cluster, cluster.blocking, "snapshot")
+        txn.nested_in = ()  # A thread can inherit them, but each attempt may renew a claim.
         old = await self._table.read(txn, self._job)
         # If `stop` is set after this check, the worker's next change of the job is not overwritten.
         if old is None or stop.is_set():

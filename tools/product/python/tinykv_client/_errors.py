@@ -86,4 +86,4 @@ class ClosedError(Error):
 
 
 class UnfinishedWorkWarning(RuntimeWarning):
-    """A transaction ends without some work that may have been meant for it."""
+    """The function of run() has ended its transaction after a conflict, so it is not retried."""

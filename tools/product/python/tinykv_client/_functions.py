@@ -1,8 +1,8 @@
 """Checks that the function of a run() has done its work when the transaction commits.
 
 A decorator or a lambda can hide a function with `async` or `yield`, whose call only returns an
-object that would do the work later. So the checks look at the result, too. But a right program may
-also return such an object, for work that needs no open transaction. So most findings only warn.
+object that would do the work later. So the checks look at the result, too, and at the tasks and
+threads that the function has started.
 """
 
 from __future__ import annotations
@@ -11,15 +11,17 @@ import asyncio
 import concurrent.futures
 import gc
 import inspect
+import sys
 import threading
 import warnings
 from collections.abc import AsyncIterator, Awaitable, Iterator
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
+from contextvars import Context
 from functools import partial
-from itertools import islice
-from types import CoroutineType, FrameType, GeneratorType, ModuleType
+from types import CoroutineType, FrameType, FunctionType, GeneratorType, MethodType, ModuleType
 from typing import Any
 
+from ._attempts import ATTEMPTS, Attempt, enter, leave
 from ._cluster import Connection
 from ._errors import ConflictError, UnfinishedWorkWarning
 from ._reads import Reader
@@ -29,11 +31,14 @@ from ._transaction import Txn
 _FUTURES = (asyncio.Future, concurrent.futures.Future)
 _DELAYED = (
     *(Awaitable, Iterator, AsyncIterator, AbstractContextManager, AbstractAsyncContextManager),
-    *(partial, threading.Thread, *_FUTURES),
+    *(partial, FunctionType, MethodType, threading.Thread, *_FUTURES),
 )
 _PLAIN = frozenset([type(None), bool, int, float, bytes, str])
 # These can lead to a transaction that the work never uses. The items of a list are data.
-_NOT_SEARCHED = (type, ModuleType, list, asyncio.AbstractEventLoop, Connection, Reader)
+_NOT_SEARCHED = (
+    *(type, ModuleType, list, Context, Connection, Reader),
+    *(asyncio.AbstractEventLoop, asyncio.Future),
+)
 _SEARCHED_OBJECTS_MAX = 256
 
 
@@ -53,33 +58,67 @@ def checked_awaitable[T](result: Awaitable[T]) -> Awaitable[T]:
     return result
 
 
-def check_result(function: object, result: object, txn: object, state: Txn) -> None:
-    """Refuses a result that is certainly wrong. Warns if it may use `txn` after its end.
+class FunctionCall:
+    """Surrounds one call of `function` with `txn`."""
 
-    `state` belongs to `txn`. If warnings are errors, this raises before anything is committed.
-    """
-    if state.has_ended and isinstance(state.failure, ConflictError):
-        warn("the function of run() has ended its transaction after a conflict; it is not retried")
-    if type(result) in _PLAIN or state.has_ended:
-        return
-    if _is_body_of(function, result) or _is_read_of(txn, result):
-        if isinstance(result, CoroutineType):
-            result.close()
+    def __init__(self, function: object, txn: object, attempt: Attempt) -> None:
+        self._function = function
+        self._txn = txn
+        self._attempt = attempt
+        self._threads = threading.enumerate()
+
+    def __enter__(self) -> FunctionCall:
+        self._references = sys.getrefcount(self._txn)
+        enter(self._attempt)
+        return self
+
+    def __exit__(self, *_exception: object) -> None:
+        self._attempt.reads = None
+        leave(self._attempt.run)
+
+    def check_result(self, result: object, state: Txn) -> None:
+        """Raises TypeError if some work may use the transaction after its end.
+
+        `state` belongs to the transaction.
+        """
+        if state.has_ended and isinstance(state.failure, ConflictError):
+            _warn("the function of run() has ended its transaction after a conflict: not retried")
+        if state.has_ended:
+            return
+        if (work := next(self._unfinished(result), None)) is None:
+            return
+        if isinstance(work, CoroutineType) and _unbegun_frame(work):
+            work.close()
         raise TypeError(
-            f"the function of run() has returned a {type(result).__name__} that has not begun, so"
-            " nothing is committed; await it or iterate over it inside the function"
-        )
-    items = _items_of(result)
-    kinds = {kind for kind in set(map(type, items)) - _PLAIN if issubclass(kind, _DELAYED)}
-    late = (one for one in items if type(one) in kinds and _is_unfinished(one, txn))
-    if kinds and (names := [type(one).__name__ for one in islice(late, 1)]):
-        warn(
-            f"the function of run() has returned an unfinished {names[0]}. The transaction commits"
-            " without it; if it should read or write there, finish it inside the function"
+            f"the function of run() has left an unfinished {type(work).__name__}, so nothing is"
+            " committed; finish this work inside the function, or begin it after run()"
         )
 
+    def _unfinished(self, result: object) -> Iterator[object]:
+        if type(result) not in _PLAIN:
+            if _is_body_of(self._function, result):
+                yield result
+            items = _items_of(result)
+            kinds = {kind for kind in set(map(type, items)) - _PLAIN if issubclass(kind, _DELAYED)}
+            late = (one for one in items if type(one) in kinds) if kinds else ()
+            yield from (one for one in late if _is_unfinished(one, self._txn))
+        # Usually nothing has kept the transaction, and the slow search is not needed.
+        if sys.getrefcount(self._txn) > self._references:
+            threads = set(threading.enumerate()).difference(self._threads)
+            yield from (one for one in threads if _refers_to(one, self._txn))
+            yield from (one for one in self._tasks() if _refers_to(one.get_coro(), self._txn))
 
-def warn(text: str) -> None:
+    def _tasks(self) -> list[asyncio.Task[Any]]:
+        """Returns the tasks that the function has started, and that are still meant to run."""
+        try:
+            tasks = asyncio.all_tasks()
+        except RuntimeError:  # This thread runs no event loop.
+            return []
+        own = (one for one in tasks if self._attempt in one.get_context().get(ATTEMPTS, ()))
+        return [one for one in own if not one.cancelling()]
+
+
+def _warn(text: str) -> None:
     """Gives a warning the line of the user's program that has called this package."""
     frame, level = inspect.currentframe(), 1
     while frame and frame.f_globals.get("__package__") == __package__:
@@ -103,13 +142,6 @@ def _is_body_of(function: Any, result: object) -> bool:
     inner = inspect.unwrap(function.func if isinstance(function, partial) else function)
     bodies = (inner, type(inner).__call__)
     return any(getattr(one, "__code__", None) is frame.f_code for one in bodies)
-
-
-def _is_read_of(txn: object, result: object) -> bool:
-    """Returns whether a result is a read without its await, which could only raise ClosedError."""
-    if (frame := _unbegun_frame(result)) is None:
-        return False
-    return frame.f_code.co_name in ("get", "get_many") and frame.f_locals.get("self") is txn
 
 
 def _items_of(result: Any) -> list[object]:

@@ -10,6 +10,7 @@ from datetime import datetime, timedelta
 from typing import Protocol
 
 from . import _messages as pb
+from ._attempts import ATTEMPTS, note_reads
 from ._batches import Keys, call_for, send_all, split
 from ._cluster import Cluster
 from ._errors import Refusal, RefusedError
@@ -32,6 +33,8 @@ _MAYBE_TOO_LARGE = (Refusal.OUT_OF_RESOURCES, Refusal.UNKNOWN)
 # A read at this timestamp finds the newest version, or the lock of a commit that has begun. A read
 # at the largest one would pass a primary lock, and could then miss what an older snapshot sees.
 _NEWEST = 2**64 - 2
+# These are in seconds, milliseconds or microseconds. As timestamps, they would be in 1970.
+_UNIX_TIMES = range(10**9, 2**52)
 
 
 class PagesOf[T](Protocol):
@@ -61,6 +64,8 @@ async def timestamp_at(cluster: Cluster, runtime: Runtime, at: Moment | None) ->
         timestamp = (int(at.timestamp() * 1000) + 1 << LOGICAL_BITS) - 1
         if at.timestamp() <= time.time():
             timestamp = min(timestamp, now)  # The scheduler's clock may be behind ours.
+    elif at in _UNIX_TIMES:
+        raise ValueError(f"{at} looks like a Unix time, which is no timestamp; pass a datetime")
     else:
         timestamp = at
     if not 0 <= timestamp <= now:
@@ -71,6 +76,7 @@ async def timestamp_at(cluster: Cluster, runtime: Runtime, at: Moment | None) ->
 async def get_newest(cluster: Cluster, runtime: Runtime, key: Data) -> bytes | None:
     """Returns what a new snapshot has at a key, but usually needs no timestamp."""
     key = as_key(key)
+    note_reads(ATTEMPTS.get(), [Range.of_key(key)])
     # A program that only reads must also learn of new schedulers, and notice another cluster.
     if cluster.scheduler.is_checked:
         job, request = cluster.job(runtime), pb.GetRequest(key=key, version=_NEWEST)

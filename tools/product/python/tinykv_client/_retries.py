@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import time
 
+from ._attempts import Attempt, Run, leave
 from ._cluster import Cluster, Isolation
 from ._errors import ConflictError, Error
 from ._job import Job
@@ -47,6 +48,7 @@ class Retries:
     """The attempts of one run(). The time begins at the first conflict. Thread-safety: none."""
 
     def __init__(self) -> None:
+        self._run = Run()
         self._job: Job | None = None
         self._turn: Turn | None = None
         self._conflicts = 0
@@ -58,8 +60,13 @@ class Retries:
         txn.is_repeatable = True
         return txn
 
+    def attempt_of(self, txn: Txn) -> Attempt:
+        return Attempt(self._run, txn.reads if txn.is_serializable else None)
+
     def end(self) -> None:
         """run() calls this when it ends. It may be called again."""
+        self._run.has_ended = True
+        leave(self._run)
         self._end_turn()
         if self._reservation is not None:
             self._reservation.end()

@@ -20,7 +20,10 @@ class Runner(Protocol):
     def cluster(self) -> Cluster: ...
 
     async def run[T](self, body: Body[T]) -> T:
-        """Does what Database.run() does, under snapshot isolation."""
+        """Does what Database.run() does, under snapshot isolation.
+
+        The function of another run() may call it in each attempt, so a repetition must do no harm.
+        """
 
     async def sleep(self, seconds: float) -> None: ...
 

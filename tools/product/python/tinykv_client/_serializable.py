@@ -200,7 +200,10 @@ async def _call(
     except RefusedError as error:
         if error.code is not Refusal.UNSUPPORTED:
             raise
-        text = f"the store is too old for serializable transactions and leases ({error})"
+        text = (
+            "the store has no serializable transactions and no leases, as in a student's cluster;"
+            f' choose snapshot isolation with Database(address, isolation="snapshot") ({error})'
+        )
         raise RefusedError(text, code=error.code) from None
 
 

@@ -11,6 +11,7 @@ from functools import partial
 from itertools import count, islice
 
 from . import _messages as pb
+from ._attempts import ATTEMPTS, note_reads, separate_write
 from ._batches import Keys, call_for, split
 from ._cluster import Cluster, Isolation, checked_isolation, checked_seconds
 from ._commit import Committer, Writes
@@ -59,6 +60,7 @@ class Txn(Reader):
         self.numbers = count()  # They make the ids of its jobs unique.
         self.began = began
         self.commit_began: float | None = None
+        self.nested_in = ATTEMPTS.get()  # The functions of these attempts have begun it.
         self._conflict: ConflictError | None = None  # The commit will raise this.
         self._values: dict[bytes, bytes | None] = {}
         self._sorted_keys: list[bytes] = []  # has the oldest keys of _values
@@ -137,9 +139,11 @@ class Txn(Reader):
         self._values[as_key(key)] = None
 
     async def delete_range(self, start: Data | None, end: Data | None, prefix: Data | None) -> None:
-        if start is None and end is None and prefix is None:
-            raise ValueError('delete_range() needs a start, an end or a prefix; prefix="" is all')
         bounds, keys = Range.of(start, end, None), Range.of(start, end, prefix)
+        if end is None and prefix is None:
+            raise ValueError(
+                'delete_range() needs an end or prefix=...; end="" deletes all keys from start on'
+            )
         if bounds.is_empty and bounds.start != bounds.end:
             raise ValueError(f"start {quote(bounds.start)} comes after end {quote(bounds.end)}")
         pages = self.scan(keys, None, False)
@@ -233,6 +237,8 @@ class Txn(Reader):
             job = self.cluster.job(self.runtime)
         finally:
             self.has_ended = True
+        if not self._values:
+            note_reads(self.nested_in, self.reads)
         if not self._values and not self._locked and not self.unawaited:
             self.commit_timestamp = self.timestamp
             return self.timestamp
@@ -244,13 +250,14 @@ class Txn(Reader):
                 raise TypeError(f"{text}, so nothing is committed")
             if self._conflict is not None:
                 raise self._conflict
-            # From here on, a rollback of single keys could destroy a part of a commit.
-            self._to_release = set()
-            keys = sorted(self.keys())
-            locked_at = {key: timestamp for key, (_, timestamp) in self._newest.items()}
-            writes = Writes(keys, self._values, locked_at, merged(self.reads))
-            committer = Committer(self.cluster, self._lifetime_for(keys[0]), writes)
-            self.commit_timestamp = await committer.commit(job)
+            with separate_write(self.nested_in if self._values else ()):
+                # From here on, a rollback of single keys could destroy a part of a commit.
+                self._to_release = set()
+                keys = sorted(self.keys())
+                locked_at = {key: timestamp for key, (_, timestamp) in self._newest.items()}
+                writes = Writes(keys, self._values, locked_at, merged(self.reads))
+                committer = Committer(self.cluster, self._lifetime_for(keys[0]), writes)
+                self.commit_timestamp = await committer.commit(job)
             return self.commit_timestamp
         except Error as error:
             self.failure = error
@@ -287,6 +294,11 @@ class Txn(Reader):
             raise ClosedError("the transaction has ended")
         if self.failure is not None:
             raise self.failure
+
+    def check_readable(self) -> None:
+        """Lets a scan continue after a commit that has written nothing, and so needs no check."""
+        if self.commit_timestamp is None or self._values:
+            self.check_open()
 
     def conflict_of_mixed_reads(self) -> ConflictError | None:
         """Returns a conflict if a serializable function has seen its snapshot and a newer value.
@@ -430,17 +442,17 @@ class _RecordedScan:
         self._passed: Range | None = None
 
     async def next_page(self) -> Iterable[Pair] | None:
-        self._txn.check_open()
+        self._txn.check_readable()
         if (page := await self._cursor.next_page()) is not None:
             return self._recorded(page)
-        self._txn.check_open()
+        self._txn.check_readable()
         if self._sizes.remaining:  # The caller learns that there are no further keys.
             self._txn.reads.append(self._keys)
         return None
 
     def _recorded(self, page: list[Pair]) -> Iterator[Pair]:
         for pair in page:
-            self._txn.check_open()
+            self._txn.check_readable()
             if self._passed is None:
                 self._passed = Range(self._keys.start, self._keys.end)
                 self._txn.reads.append(self._passed)

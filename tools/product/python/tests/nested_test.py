@@ -1,0 +1,80 @@
+"""Tests the calls that the function of a run() makes beside its transaction."""
+
+import asyncio
+
+import pytest
+import tinykv_client as tkv
+
+from .tools import rival
+
+
+def charge(db, number):
+    db.run(lambda txn: txn.put("charges", number))
+
+
+def charge_in_with(db, number):
+    with db.transaction() as txn:
+        txn.put("charges", number)
+
+
+WRITES = [
+    charge,
+    charge_in_with,
+    lambda db, number: db.put("charges", number),
+    lambda db, number: db.raw.put("charges", number),
+    lambda db, number: db.run(lambda txn: charge(db, number)),
+]
+
+
+@pytest.mark.parametrize("write", WRITES)
+def test_a_retry_does_not_repeat_a_write(db, connect, write):
+    def body(txn):
+        attempts.append(txn)
+        write(other, str(len(attempts)))
+        txn.put("k", "own")
+        rival(db.put, "k", "rival")
+
+    attempts, other = [], connect()
+    pytest.raises(RuntimeError, db.run, body).match("that first write stays")
+    assert (db.get("charges") or db.raw.get("charges"), db.get("k")) == (b"1", b"rival")
+
+
+def test_a_retry_does_not_repeat_the_write_of_a_task(db, address):
+    async def body(txn, own):
+        await asyncio.gather(own.run(lambda inner: inner.add("charges")))
+        txn.put("charges", "0")
+
+    async def main():
+        async with tkv.AsyncDatabase(address) as own:
+            with pytest.raises(RuntimeError, match="that first write stays"):
+                await own.run(body, own)
+            await own.put("later", "1")
+
+    asyncio.run(main())
+    assert (db.get("charges"), db.get("later")) == (b"1", b"1")
+
+
+def test_each_attempt_may_renew_a_lease_or_fail_to_write(db):
+    def body(txn):
+        attempts.append(lease.acquire())
+        pytest.raises(tkv.RefusedError, db.put, "k" * 5000, "")
+        txn.put("k", "own")
+        if len(attempts) == 1:
+            rival(db.put, "k", "rival")
+
+    attempts, lease = [], db.lease("leader", ttl=600)
+    db.run(body)
+    assert attempts == [True, True]
+
+
+@pytest.mark.parametrize("is_nested", [False, True])
+def test_the_commit_checks_the_other_reads_of_its_function(db, is_nested):
+    def copy(txn):
+        value = db.run(tkv.Transaction.get, "source") if is_nested else db.get("source")
+        if value == b"old":
+            rival(db.put, "source", "new")
+        txn.put("copy", value)
+
+    db.put("source", "old")
+    db.run(copy)
+    assert db.get("copy") == b"new"
