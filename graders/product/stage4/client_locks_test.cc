@@ -90,6 +90,16 @@ TEST_F(ClientLocksTest, ASerializableCommitChecksTheOtherReadsOfItsCoroutine) {
   executor_.RunFor(seconds(60));  // The background work must end before the database does.
 }
 
+TEST_F(ClientLocksTest, AStoreWithoutTheDefaultLevelGetsTheOptionNamed) {
+  store_.is_old = true;
+  const auto txn = Await(database_.BeginWith(TransactionOptions().isolation)).value();
+  EXPECT_EQ(Await(txn->Get("a")).status(), absl::OkStatus());
+  txn->Put("b", "1");
+  const absl::Status status = Commit(*txn);
+  EXPECT_TRUE(MessageOf(status).contains("IsolationLevel::kSnapshot")) << status;
+  EXPECT_EQ(Get("b"), std::nullopt);
+}
+
 TEST_F(ClientLocksTest, AnOptimisticWriterIsToldAboutTheLock) {
   const auto owner = Begin({"k"});
   const auto writer = Begin();

@@ -59,6 +59,7 @@ class OneStore final : public Cluster {
   }
   asio::awaitable<absl::StatusOr<kvextpb::RangesResponse>> SendRanges(
       kvextpb::RangesRequest request, Duration) override {
+    if (is_old) co_return absl::UnimplementedError("no such call");
     if (request.has_reservation()) co_return co_await checks_.KvReserve(request);
     co_return co_await checks_.KvCheckReads(request);
   }

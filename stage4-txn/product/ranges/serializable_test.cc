@@ -176,6 +176,15 @@ TEST_P(LibraryCalls, TheDefaultLevelChecksTheLoneReadsOfABody) {
   EXPECT_EQ(blocking::Get(*database_, "y").value(), "new");
 }
 
+TEST_P(LibraryCalls, OnlyTheDefaultDeadlineFollowsThatOfTheClient) {
+  struct Reader : Snapshot {
+    Duration deadline() const { return services().options.deadline; }
+  };
+  EXPECT_EQ(Reader{database_->ReadAt(1)}.deadline(), options_.deadline);
+  const auto chosen = Database::Open(options_, {.deadline = kUsualTxnDeadline}).value();
+  EXPECT_EQ(Reader{chosen->ReadAt(1)}.deadline(), kUsualTxnDeadline);
+}
+
 TEST(ClientOptions, HaveRandomSeeds) {
   EXPECT_NE(ClientOptions().seed, ClientOptions().seed);
   EXPECT_NE(TransactionOptions().seed, TransactionOptions().seed);
