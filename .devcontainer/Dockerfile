@@ -9,7 +9,7 @@ ENV PATH=/opt/toolchain/bin:$PATH
 RUN export DEBIAN_FRONTEND=noninteractive \
     && apt-get -q update \
     && apt-get -q -y install --no-install-recommends \
-        ca-certificates clangd-22 curl gdb git less openssh-client procps sudo \
+        bzip2 ca-certificates clangd-22 curl gdb git less openssh-client procps sudo \
     && sh /tmp/toolchain.sh /opt/toolchain \
     && echo 'PATH=/opt/toolchain/bin:$PATH' >/etc/profile.d/toolchain.sh \
     && apt-get -q -y install --no-install-recommends \

@@ -2,13 +2,19 @@
 # Installs those of Python 3.15, g++ 16 and CMake 4.4 that PATH lacks, from conda-forge and without root.
 # The compiler uses the system's libraries. environment.yml also replaces those.
 #
-#   sh tools/toolchain.sh [FOLDER]    installs into FOLDER, by default ~/tinykv-toolchain; put FOLDER/bin first in PATH
-#   sh tools/toolchain.sh --check     installs nothing, and succeeds if nothing is missing
+#   sh tools/toolchain.sh [FOLDER]           installs into FOLDER, by default ~/tinykv-toolchain; put FOLDER/bin first in PATH
+#   sh tools/toolchain.sh --check            installs nothing, and succeeds if nothing is missing
+#   sh tools/toolchain.sh --micromamba FILE  only downloads the installer micromamba, and saves it as FILE
 set -eu
 
 PYTHON=3.15
 GCC=16
 CMAKE=4.4
+
+# The package of micromamba at conda-forge, and its SHA-256 for each processor. micromamba checks all other packages.
+MICROMAMBA=micromamba-2.9.0-0.tar.bz2
+SHA256_X86_64=8761c382127e6363bd9e0a2451aa3ef90d071a79133f736e2f759a3bf13040dd
+SHA256_AARCH64=e705ffeed90ce0659eb546e4b1e1028c9eaf0bc9cc854867b19ac5ce0ba5852f
 
 fail() {
   echo "toolchain.sh: $1" >&2
@@ -28,17 +34,32 @@ has_python() { has $PYTHON python3 --version; }
 has_gcc() { has $GCC c++ -dumpfullversion && [ ! -d "$(dirname "$(command -v c++)")/../conda-meta" ]; }
 has_cmake() { has $CMAKE cmake --version; }
 
+# Saves the program micromamba as $1, if the download has the expected hash.
+download_micromamba() (
+  case $(uname -m) in
+    x86_64) platform=linux-64 wanted=$SHA256_X86_64 ;;
+    aarch64) platform=linux-aarch64 wanted=$SHA256_AARCH64 ;;
+    *) fail "cannot download micromamba for $(uname -m); install it yourself, and try again" ;;
+  esac
+  for program in curl bzip2; do
+    command -v $program >/dev/null || fail "needs $program to get micromamba; install one of the two, and try again"
+  done
+  work=$(mktemp -d)
+  trap 'rm -rf "$work"' EXIT
+  url=https://conda.anaconda.org/conda-forge/$platform/$MICROMAMBA
+  curl -fsSL --retry 3 -o "$work/package" "$url" || fail "cannot download $url; check your network"
+  found=$(sha256sum <"$work/package" | cut -d ' ' -f 1)
+  [ "$found" = "$wanted" ] || fail "$url has the SHA-256 $found instead of $wanted"
+  tar -xjf "$work/package" -C "$work" bin/micromamba
+  install -m 755 "$work/bin/micromamba" "$1"
+)
+
 # Creates the environment $1 with the package $2. Each tool has its own, so that the compiler does not find the
 # libraries of the others.
 create() {
   echo "installing $2 into $folder/$1"
   if ! command -v micromamba >/dev/null; then
-    command -v curl >/dev/null || fail "needs curl or micromamba; install one of them, and try again"
-    releases=https://github.com/mamba-org/micromamba-releases/releases
-    curl -fsSL --retry 3 -o "$downloads/micromamba" \
-      "$releases/latest/download/micromamba-linux-$(uname -m | sed s/x86_//)" ||
-      fail "cannot download micromamba; check your network"
-    chmod +x "$downloads/micromamba"
+    download_micromamba "$downloads/micromamba"
     PATH=$PATH:$downloads
   fi
   rm -rf "${folder:?}/$1"
@@ -69,7 +90,8 @@ install_gcc() {
 
 case ${1:-} in
   --check) has_python && has_gcc && has_cmake && exit || exit 1 ;;
-  -*) fail "usage: sh tools/toolchain.sh [FOLDER | --check]" ;;
+  --micromamba) download_micromamba "${2:?needs a file after --micromamba}"; exit ;;
+  -*) fail "usage: sh tools/toolchain.sh [FOLDER | --check | --micromamba FILE]" ;;
 esac
 
 folder=$(realpath -ms -- "${1:-$HOME/tinykv-toolchain}")

@@ -222,10 +222,7 @@ jobs:
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - name: Install micromamba
         if: contains(matrix.scenarios, 'conda') || contains(matrix.scenarios, 'placement')
-        run: |
-          sudo curl -fsSL --retry 3 -o /usr/local/bin/micromamba \
-            https://github.com/mamba-org/micromamba-releases/releases/latest/download/micromamba-linux-64
-          sudo chmod +x /usr/local/bin/micromamba
+        run: sudo sh tools/toolchain.sh --micromamba /usr/local/bin/micromamba
       - run: sudo env "PATH=$PATH" ./tinykv check-manual ${{ matrix.scenarios }} --debian ${{ matrix.debian }} --strict
       - if: failure()
         uses: actions/upload-artifact@v6

@@ -27,7 +27,7 @@ jobs:
         run: |
           docker run --rm -v "$PWD:/src" -w /src debian:12 sh -ec '
             apt-get update
-            apt-get install -y --no-install-recommends ca-certificates curl git
+            apt-get install -y --no-install-recommends bzip2 ca-certificates curl git
             sh tools/toolchain.sh /opt/toolchain
             export PATH=/opt/toolchain/bin:$PATH
             git config --global safe.directory /src

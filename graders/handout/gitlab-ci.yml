@@ -18,7 +18,7 @@ default:
   before_script:
     # Otherwise, a package asks for the time zone, and waits for the answer.
     - export DEBIAN_FRONTEND=noninteractive
-    - apt-get -q update && apt-get -q -y install --no-install-recommends ca-certificates curl git
+    - apt-get -q update && apt-get -q -y install --no-install-recommends bzip2 ca-certificates curl git
     # A private release must have the students' group on its allowlist for job tokens.
     - >
       GIT_TERMINAL_PROMPT=0 git clone --quiet "$CI_SERVER_URL/$RELEASE_REPOSITORY.git" /opt/release 2>/dev/null ||

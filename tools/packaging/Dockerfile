@@ -6,7 +6,7 @@ FROM debian:12 AS build
 COPY tools/toolchain.sh /tmp/
 # This file needs BuildKit. The unused mount lets the older builder say so before the compilation, and not after it.
 RUN --mount=type=tmpfs,target=/mnt apt-get update \
-    && apt-get install -y --no-install-recommends ca-certificates curl \
+    && apt-get install -y --no-install-recommends bzip2 ca-certificates curl \
     && sh /tmp/toolchain.sh /opt/toolchain
 ENV PATH=/opt/toolchain/bin:$PATH
 COPY . /source

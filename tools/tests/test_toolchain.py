@@ -1,8 +1,10 @@
 """Tests the search for the compiler and CMake, and what a sandbox gets of them."""
 
+import hashlib
 import os
 import re
 import subprocess
+import tarfile
 from pathlib import Path
 from unittest import mock
 
@@ -81,6 +83,25 @@ class ToolchainTest(ScratchTest):
         self.assertEqual(self.install("--check").returncode, 1)
         self.assertIn("could not install cmake=4.4", self.install(self.root / "new").stderr)
         self.assertEqual(list(self.root.glob("new/downloads*")), [])
+
+    def test_micromamba_is_installed_only_if_it_has_the_pinned_hash(self) -> None:
+        package = self.root / "package.tar.bz2"
+        with tarfile.open(package, "w:bz2") as archive:
+            archive.add(self.file("program", "the program"), "bin/micromamba")
+        self.program("curl", f'#!/bin/sh\ncp {package} "$5"\n')
+        script, saved = toolchain.INSTALLER.read_text(), self.root / "saved"
+
+        def download(text: str) -> subprocess.CompletedProcess[str]:
+            words = ["sh", self.file("toolchain.sh", text), "--micromamba", saved]
+            path = {"PATH": f"{self.root}/bin:/usr/bin:/bin"}
+            return subprocess.run(words, env=path, capture_output=True, text=True, check=False)
+
+        digest = hashlib.sha256(package.read_bytes()).hexdigest()
+        refused = download(script)
+        self.assertIn(f"has the SHA-256 {digest} instead of", refused.stderr)
+        self.assertEqual((refused.returncode, saved.exists()), (1, False))
+        self.assertEqual(download(re.sub("[0-9a-f]{64}", digest, script)).returncode, 0)
+        self.assertEqual(saved.read_text(), "the program")
 
     def test_the_installer_refuses_an_unfit_folder(self) -> None:
         self.assertIn("has other files", self.install(self.root).stderr)

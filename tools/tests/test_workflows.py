@@ -3,6 +3,7 @@
 import re
 import unittest
 
+from tinykv.files import listed
 from tinykv.workspace import here
 
 # The first version of each action that runs on Node 24, according to its action.yml.
@@ -25,6 +26,12 @@ class WorkflowsTest(unittest.TestCase):
         self.assertTrue(uses)
         old = [(name, major) for name, major in uses if int(major) < FIRST_ON_NODE_24[name]]
         self.assertEqual(old, [])
+
+    def test_only_the_script_with_the_hashes_downloads_a_file(self):
+        names = listed(here(), [".sh", ".yml", "Dockerfile"])
+        texts = {name: (here().root / name).read_text(encoding="utf-8") for name in names}
+        found = [name for name in names if re.search(r"\b(curl|wget) +-", texts[name])]
+        self.assertEqual(found, ["tools/toolchain.sh"])
 
     def test_no_template_lets_a_package_ask_a_question(self):
         root = here().root

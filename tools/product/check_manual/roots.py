@@ -279,7 +279,7 @@ def newcomer(
 
     The user has installed the toolchain, unless `is_bare`. An old `commit` takes Debian's.
     """
-    root = Root(check, ("curl", "git", "sudo"), "localhost", release)
+    root = Root(check, ("bzip2", "curl", "git", "sudo"), "localhost", release)
     root.add_user()
     root.clone(CHECKOUT, commit)
     root.run(f"chown -R {USER}: /home/{USER} /srv")

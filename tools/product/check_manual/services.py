@@ -59,7 +59,7 @@ def expect_points(check: Check, points: float) -> None:
 
 def runner(check: Check, release: Path, student: str) -> Terminal:
     """Returns a terminal like that of GitHub's runners, with the student's work in `student`."""
-    root = Root(check, ("curl", "git", "python3", "sudo"), "localhost")
+    root = Root(check, ("bzip2", "curl", "git", "python3", "sudo"), "localhost")
     root.lend_micromamba()
     root.waive_password()
     root.copy_in(release, f"/srv/{REPOSITORY}.git")

@@ -14,11 +14,8 @@ if command -v micromamba >/dev/null; then
   cp "$(command -v micromamba)" "$root/micromamba"
 else
   apt-get -q update
-  DEBIAN_FRONTEND=noninteractive apt-get -q -y install --no-install-recommends ca-certificates curl
-  releases=https://github.com/mamba-org/micromamba-releases/releases
-  curl -fsSL --retry 3 -o "$root/micromamba" \
-    "$releases/latest/download/micromamba-linux-$(uname -m | sed s/x86_//)"
-  chmod +x "$root/micromamba"
+  DEBIAN_FRONTEND=noninteractive apt-get -q -y install --no-install-recommends bzip2 ca-certificates curl
+  sh tools/toolchain.sh --micromamba "$root/micromamba"
 fi
 export MAMBA_ROOT_PREFIX=$root/mamba
 "$root/micromamba" create --yes --quiet --prefix "$root/conda" --file environment.yml
