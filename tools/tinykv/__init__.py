@@ -10,7 +10,8 @@ check-history                history.py
 
 Several commands share the other modules here: console.py (output), process.py (other programs),
 workspace.py (paths), files.py (the files of the project), flags.py, cpp_text.py (a reader of C++),
-holes.py (the function bodies that students write), solution.py (the flag --solution) and others.
+holes.py (the function bodies that students write), solution.py (the flag --solution), text.py (the
+decoding of users' files) and others.
 
 The code uses only the standard library and needs Python 3.15 or later.
 """

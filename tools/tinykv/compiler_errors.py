@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from . import cpp_text
 from .compiler_rules import CONST_MOVE, MOVE, RULES, WARNINGS, Rule
 from .files import files_of_student
+from .text import read_text
 from .workspace import Workspace
 
 ERROR = re.compile(r"\S+: (?:fatal )?error: (?P<message>.*)")
@@ -86,7 +87,7 @@ def is_own(workspace: Workspace, file: str) -> bool:
 def code_of(workspace: Workspace, file: str) -> str:
     """Returns a file without comments and literals, or "" if it cannot be read."""
     try:
-        return cpp_text.code_of((workspace.root / file).read_text("utf-8", "replace"))
+        return cpp_text.code_of(read_text(workspace.root / file, "replace"))
     except OSError:
         return ""
 

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from .console import Failure, did_you_mean
+from .text import read_text
 from .workspace import Workspace, shown
 
 FILE = "course.toml"
@@ -117,9 +118,7 @@ def of(workspace: Workspace) -> Course:
 
 def read(file: Path) -> Course:
     """Reads a file with the keys of Course. Errors: Failure that names the mistake."""
-    content = file.read_bytes()
-    is_wide = content.startswith((b"\xff\xfe", b"\xfe\xff"))
-    return parse(content.decode("utf-16" if is_wide else "utf-8-sig", "replace"), shown(file))
+    return parse(read_text(file), shown(file))
 
 
 def parse(text: str, name: str = FILE) -> Course:

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 
 from .files import SOURCES, listed
 from .git import git
+from .text import read_text
 from .workspace import EDITABLE, Workspace
 
 # Each line of this file has the digest and the name of a source that the hand-out came with.
@@ -105,7 +106,7 @@ def users_of(workspace: Workspace, names: Sequence[str], given: Container[str]) 
 
 def included_by(workspace: Workspace, name: str) -> Iterator[str]:
     """Yields the files that a source includes, by their paths from the root."""
-    text = (workspace.root / name).read_text("utf-8-sig", "replace")
+    text = read_text(workspace.root / name, "replace")
     for path in INCLUDE.findall(text):
         for folder in (posixpath.dirname(name), "engine-track", ""):
             header = posixpath.normpath(posixpath.join(folder, path))

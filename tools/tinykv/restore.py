@@ -19,7 +19,8 @@ from .files import files_of_student
 from .flags import Parser
 from .git import advice_for_missing
 from .grade import points
-from .workspace import STUBS, Workspace
+from .text import decoded, encoding_of
+from .workspace import STUBS, Workspace, shown
 
 # A stub needs the header of each function that it calls.
 INCLUDES = {
@@ -29,10 +30,6 @@ INCLUDES = {
 
 # An exercise has either such a comment or the call, but only a hole has both.
 HOLE = re.compile(r'// (?:HOLE|TASK) (?P<id>\S+): .*\bYourCodeHere\("(?P=id)"\);', re.DOTALL)
-
-# Latin-1 turns each byte into one character and back, so it keeps a file in any other encoding.
-ENCODINGS = {b"\xff\xfe": "utf-16-le", b"\xfe\xff": "utf-16-be"}
-ANY_BYTES = "latin-1"
 
 HELP = """\
 example: ./tinykv restore 2A-tick
@@ -72,7 +69,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     hole = parser.parse(words).hole
     stub = stub_of(workspace, hole)
     names = [name for name in files_of_student(workspace) if (workspace.root / name).is_file()]
-    texts = {name: read(workspace.root / name)[0] for name in names}
+    texts = {name: read(workspace.root / name) for name in names}
     try:
         body = body_of(stub, texts)
     except Failure:
@@ -86,9 +83,8 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         return 0
     file = workspace.root / body.file
     copy = keep_copy(workspace, hole, file)
-    encoding = read(file)[1]
-    opened = with_stub(text, body, stub, encoding)
-    file.write_bytes(opened.encode(encoding, "surrogatepass"))
+    opened = with_stub(text, body, stub)
+    file.write_bytes(opened.encode(encoding_of(file.read_bytes()), "surrogateescape"))
     line = cpp_text.line_of(opened, opened.index(f'YourCodeHere("{hole}")'))
     say(f"the hole {hole} is open again: {body.file}:{line}")
     say(f"your code is kept in {copy.relative_to(workspace.root)}, a copy of the file as it was")
@@ -125,11 +121,9 @@ def stub_of(workspace: Workspace, hole: str) -> Stub:
     raise UsageError(f"this tree has no hole '{hole}'{hint}")
 
 
-def read(file: Path) -> tuple[str, str]:
-    """Returns the text of a file, and the encoding that turns it into the same bytes again."""
-    content = file.read_bytes()
-    encoding = ENCODINGS.get(content[:2], ANY_BYTES) if len(content) % 2 == 0 else ANY_BYTES
-    return content.decode(encoding, "surrogatepass"), encoding
+def read(file: Path) -> str:
+    """Returns the text of a file. It keeps the line ends, and bytes that are not UTF-8."""
+    return decoded(file.read_bytes(), shown(file), "surrogateescape", newline="")
 
 
 def bodies(file: str, text: str) -> Iterator[Body]:
@@ -200,11 +194,10 @@ def keep_copy(workspace: Workspace, hole: str, file: Path) -> Path:
     return copy
 
 
-def with_stub(text: str, body: Body, stub: Stub, encoding: str) -> str:
+def with_stub(text: str, body: Body, stub: Stub) -> str:
     """Returns a file's text with the stub in place of a body, and with the stub's includes."""
     newline = "\r\n" if "\r\n" in text else "\n"
-    new = stub.body.encode().decode(ANY_BYTES) if encoding == ANY_BYTES else stub.body
-    text = text[: body.begin] + new.replace("\n", newline) + text[body.end :]
+    text = text[: body.begin] + stub.body.replace("\n", newline) + text[body.end :]
     lacking = [line for call, line in INCLUDES.items() if call in stub.body and line not in text]
     # An include must not come before the line that marks the file as the student's.
     before = re.search(r"^(?:#\s*include|namespace)\b", text, re.MULTILINE)

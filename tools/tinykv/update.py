@@ -19,6 +19,7 @@ from .files import SOURCES
 from .flags import Parser
 from .git import git
 from .grade import points
+from .text import for_compiler
 from .workspace import EDITABLE, HANDOUT, Workspace, shown
 
 REMOTE = "handout"
@@ -105,9 +106,10 @@ class Repository:
         if self.ask("ls-files", "--unmerged"):
             raise Failure(f"{shown(self.root)} has unresolved conflicts; see git status")
         for name in (self.root / EDITABLE).read_text(encoding="utf-8").split():
-            file = self.root / name  # Git cannot merge UTF-16, and the compiler cannot read it.
-            if file.is_file() and file.read_bytes().startswith((b"\xff\xfe", b"\xfe\xff")):
-                file.write_text(file.read_text("utf-16", errors="replace"), encoding="utf-8")
+            if (file := self.root / name).is_file():
+                content = file.read_bytes()
+                if (converted := for_compiler(content, name)) != content:
+                    file.write_bytes(converted)
         self.run("add", "--all")
         self.run("add", "--renormalize", ".")
         if self.ask("status", "--porcelain"):

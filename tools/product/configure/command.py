@@ -21,6 +21,7 @@ from pathlib import Path
 from tinykv.cluster import installed, security
 from tinykv.console import Failure, UsageError, report, say
 from tinykv.flags import Parser
+from tinykv.text import read_text
 from tinykv.workspace import Workspace, shown
 
 from . import kubernetes, pkcs12, texts
@@ -218,10 +219,7 @@ class Draft:
     def add_users(self, users: dict[str, str]) -> set[str]:
         """Appends the new users to the list, and returns all names in it."""
         file = self.newest("users")
-        try:
-            lines = file.read_text(encoding="utf-8-sig").splitlines()
-        except UnicodeError as error:
-            raise Failure(f"{shown(file)} is not in UTF-8") from error
+        lines = read_text(file).splitlines()
         listed = {}
         for number, line in enumerate(lines, 1):
             match re.findall(r"\S+", line.partition("#")[0], re.ASCII):

@@ -26,6 +26,7 @@ from tinykv.files import write_atomically
 from tinykv.flags import Parser, seed, whole_number
 from tinykv.grade.report import printable
 from tinykv.process import thread_pool
+from tinykv.text import read_text
 from tinykv.workspace import Workspace, shown
 
 from ..handout.tree import TRACK
@@ -84,7 +85,7 @@ def command(ours: Workspace, parser: Parser, words: Sequence[str]) -> int:
         (folder / "bugs").mkdir(parents=True, exist_ok=True)
         # The feedback and the certificates reveal the first seed of the grading.
         file = folder / "seed.txt"
-        before = file.read_text("utf-8", "replace").strip() if file.exists() else ""
+        before = read_text(file, "replace").strip() if file.exists() else ""
         secret = first_seed(file, read.seed)
         if before and read.seed is not None and before != str(secret):
             warn(f"this is another seed; --seed {printable(before)} would go back")
@@ -192,7 +193,7 @@ class Maker:
         files = counting_files(self._release, self._ledger, digest)
         if not (names := sources_of(self._release, self._part, files)):
             return []
-        texts = [(self._release.root / name).read_text("utf-8", "replace") for name in self._given]
+        texts = [read_text(self._release.root / name, "replace") for name in self._given]
         given = {bugs.digest_of(body) for text in texts for _, body in bugs.bodies_in(text)}
         request = Request(self._part, [self._choices[one] for one in group], names, sorted(given))
         secret = secrets.token_bytes(32)

@@ -7,6 +7,7 @@ that were graded nor the deadline, so its results count for the deadline of the 
 from __future__ import annotations
 
 import csv
+import io
 import hashlib
 import json
 import re
@@ -17,6 +18,7 @@ from tinykv.classroom.autograde import Graded
 from tinykv.classroom.marks import entries_of
 from tinykv.files import listed
 from tinykv.grade import points
+from tinykv.text import read_text
 from tinykv.workspace import Workspace
 
 from . import gradebook
@@ -63,9 +65,8 @@ def rows_of(file: Path) -> dict[str, dict[str, str]]:
         return {}
     titles = ("id", "name", "status", "points", "max_points", "commit", "notes")
     try:
-        with file.open(encoding="utf-8-sig", newline="") as opened:
-            rows = csv.DictReader(opened, restval="")
-            return {row["id"]: {title: row[title] for title in titles} for row in rows}
+        rows = csv.DictReader(io.StringIO(read_text(file)), restval="")
+        return {row["id"]: {title: row[title] for title in titles} for row in rows}
     except (ValueError, KeyError, csv.Error) as error:
         raise damaged(file) from error
 

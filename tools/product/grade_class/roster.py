@@ -12,6 +12,7 @@ from pathlib import Path
 
 from tinykv.console import Failure, say, warn
 from tinykv.grade.report import printable
+from tinykv.text import decoded
 from tinykv.workspace import shown
 
 from . import deadlines
@@ -72,30 +73,19 @@ def read(file: Path, zone: tzinfo | None = None, has_urls: bool = True) -> list[
     """
     try:
         with file.open("rb") as opened:
-            return students_of(decoded(opened.read(BYTES_MAX + 1)), zone, has_urls)
+            return students_of(text_of(opened.read(BYTES_MAX + 1), shown(file)), zone, has_urls)
     except ValueError as error:
         raise Failure(f"{shown(file)}: {error}") from error
 
 
-def decoded(content: bytes) -> str:
-    """Returns the text of a file in one of the usual encodings. Errors: ValueError."""
+def text_of(content: bytes, name: str) -> str:
+    """Returns the text of the roster `name`. Errors: ValueError; Failure for bad bytes."""
     if content.startswith((b"PK\x03\x04", b"\xd0\xcf\x11\xe0", b"\x1f\x8b")):
         remedy = "save the roster as CSV, or unpack the submissions into a folder"
         raise ValueError(f"this is a workbook or an archive; {remedy}")
     if len(content) > BYTES_MAX:
         raise ValueError(f"it has more than {BYTES_MAX >> 20} MiB, so it is no roster")
-    if content.startswith((b"\xff\xfe", b"\xfe\xff")):
-        text = content.decode("utf-16")
-    elif b"\0" in content:
-        raise ValueError("this is no text in UTF-8; save the roster as CSV")
-    else:
-        try:
-            text = content.decode("utf-8-sig")
-        except UnicodeDecodeError:
-            text = content.decode("cp1252", errors="replace")  # Excel writes this in the West.
-            if "\ufffd" in text:
-                raise ValueError("its encoding is unknown; save the roster as CSV UTF-8") from None
-    return unicodedata.normalize("NFC", text)
+    return unicodedata.normalize("NFC", decoded(content, name))
 
 
 def students_of(text: str, zone: tzinfo | None = None, has_urls: bool = True) -> list[Student]:

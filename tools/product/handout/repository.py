@@ -20,6 +20,7 @@ from tinykv.classroom.newest import NEWEST
 from tinykv.console import say, warn
 from tinykv.course import OPEN, Course
 from tinykv.files import listed
+from tinykv.text import read_text
 from tinykv.update import PROTECTED, Repository
 from tinykv.workspace import EDITABLE, HANDOUT, Workspace
 
@@ -95,7 +96,7 @@ def settings_of(root: Path) -> dict[str, str]:
 
 def settings_in(file: Path) -> dict[str, str]:
     """Returns the SETTINGS that a file has. It need not exist."""
-    text = file.read_text(encoding="utf-8") if file.exists() else ""
+    text = read_text(file) if file.exists() else ""
     return dict(re.findall(rf"^  ({'|'.join(SETTINGS)}): (.*)$", text, re.MULTILINE))
 
 
@@ -207,6 +208,6 @@ def pin(repository: Repository, name: str | None) -> None:
     head = repository.run("rev-parse", "HEAD")
     settings = {"RELEASE_COMMIT": f'"{head}"'} | ({"RELEASE_REPOSITORY": name} if name else {})
     for file in files:
-        file.write_text(with_settings(file.read_text("utf-8"), settings), encoding="utf-8")
+        file.write_text(with_settings(read_text(file), settings), encoding="utf-8")
     repository.commit_work(PINNED)
     say(f"the graders are pinned to commit {head[:10]}; push the repository")

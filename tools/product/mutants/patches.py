@@ -17,6 +17,7 @@ from tinykv import bug_file
 from tinykv.console import Failure, UsageError, did_you_mean
 from tinykv.git import git
 from tinykv.grade import points
+from tinykv.text import read_text
 from tinykv.workspace import Workspace
 
 # The folders of the planted bugs and of the correct solutions.
@@ -88,7 +89,7 @@ class Patches:
         self.files = {file.stem: file for file in self._files_with(".patch")}  # By id.
         self.bugs: dict[str, bug_file.Bug] = {}  # All but the loose patches.
         for file in self._files_with(bug_file.SUFFIX):
-            for bug in bug_file.parse(self.name(file), file.read_text("utf-8-sig", "replace")):
+            for bug in bug_file.parse(self.name(file), read_text(file)):
                 if bug.id in self.files:
                     raise Failure(f"{bug.place}: {self.place(bug.id)} has the ID {bug.id}, too")
                 self.files[bug.id], self.bugs[bug.id] = file, bug
@@ -150,7 +151,7 @@ class Patches:
 
     def _load_single(self, id_: str) -> Mutant:
         if id_ not in self.bugs:
-            return parse(id_, self.files[id_].read_text(encoding="utf-8"))
+            return parse(id_, read_text(self.files[id_]))
         bug = self.bugs[id_]
         mutant = from_head(id_, bug.head, {one.file for one in bug.replacements})
         if mutant.is_right:

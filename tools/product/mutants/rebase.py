@@ -15,6 +15,7 @@ from pathlib import Path
 from tinykv import bug_file
 from tinykv.console import Failure, UsageError, say
 from tinykv.git import git
+from tinykv.text import read_text
 from tinykv.workspace import Workspace
 
 from .patches import Patches, diff_begin
@@ -41,7 +42,7 @@ def run(workspace: Workspace, patches: Patches, rev: str, ids: Sequence[str]) ->
         for id_ in wanted:
             file = patches.files[id_]
             name = patches.name(file) + (f": {id_}" if id_ in patches.bugs else "")
-            old = file.read_text(encoding="utf-8-sig")
+            old = read_text(file)
             try:
                 new = rebase.renew_bug(old, id_) if id_ in patches.bugs else rebase.renew_patch(old)
             except Trouble as trouble:

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from .. import cpp_text
+from ..text import read_text
 
 UNCALLED_MAX = 4
 
@@ -44,13 +45,13 @@ class Contracts:
     """The contracts that the code in one source file can rely on."""
 
     def __init__(self, root: Path, name: str) -> None:
-        self._source = (root / name).read_text("utf-8-sig", "replace")
+        self._source = read_text(root / name, "replace")
         headers = list(included(root, self._source, set()))
         self._declarations = cpp_text.code_of("\n".join([self._source, *headers]))
         found = [one for text in (*headers, self._source) for one in contracts_in(text)]
         # The contract of a private method may be above its definition, in another file.
         for file in sorted((root / name).parent.rglob("*.cc")):
-            found += [one for one in contracts_in(file.read_text("utf-8", "replace")) if one.scope]
+            found += [one for one in contracts_in(read_text(file, "replace")) if one.scope]
         self._known = {(one.scope, one.name): one for one in reversed(found)}
         for derived, base in BASE.findall(self._declarations):
             for one in (one for one in found if one.scope == base):
@@ -110,7 +111,7 @@ def included(root: Path, text: str, seen: set[str]) -> Iterator[str]:
     names = [name for _, name in cpp_text.includes(text) if name not in seen]
     seen.update(names)
     files = [root / name for name in names if (root / name).is_file()]
-    texts = [file.read_text("utf-8", "replace") for file in files]
+    texts = [read_text(file, "replace") for file in files]
     yield from texts
     for one in texts:
         yield from included(root, one, seen)

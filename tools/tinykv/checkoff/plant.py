@@ -22,6 +22,7 @@ from ..grade.grader import Runner
 from ..grade.points import Task
 from ..grade.report import first_error
 from ..grade.verdicts import Judgement
+from ..text import read_text
 from ..workspace import Workspace, here
 from . import bugs, pages
 from .bugs import Bug
@@ -81,7 +82,7 @@ def answers_in(output: bytes, secret: bytes) -> list[Planted | None] | None:
 def plant(workspace: Workspace, request: Request) -> list[Planted | None]:
     """Returns a bug for each choice. Prefers fair bugs, and then unused ones. Errors: Failure."""
     root = workspace.root
-    sources = {name: (root / name).read_text("utf-8-sig", "replace") for name in request.files}
+    sources = {name: read_text(root / name, "replace") for name in request.files}
     texts = {name: bugs.formatted(source) for name, source in sources.items()}
     every = [bug for one in sorted(texts) for bug in bugs.bugs_in(one, texts[one], request.given)]
     orders = [order_of(every, one) for one in request.choices]

@@ -12,6 +12,7 @@ from pathlib import Path
 from ..console import Failure, say
 from ..flags import SEED_MAX
 from ..grade.report import printable
+from ..text import decoded
 from ..workspace import shown
 from .marks import Mark, total
 
@@ -99,7 +100,7 @@ def page_of(claims: Claims) -> str:
 def read(file: Path) -> Claims:
     """Returns what a certificate says. Errors: Failure if it is none, or its text was changed."""
     with file.open("rb") as opened:
-        text = opened.read(BYTES_MAX).decode("utf-8-sig", errors="replace")
+        text = decoded(opened.read(BYTES_MAX), shown(file), "replace")
     try:
         claims = Claims(**json.loads(unescape(CLAIMS.findall(text)[0])))
         is_same = page_of(claims).split() == text.split()

@@ -21,6 +21,7 @@ from ..grade.grader import Grader, Options
 from ..grade.guard import Guard
 from ..grade.points import Task
 from ..grade.result import TaskResult
+from ..text import read_text
 from ..workspace import Workspace
 
 TABLE = "graders/classroom/faults.toml"  # The reference has it in graders/handout/.
@@ -50,7 +51,7 @@ class Fault:
 def listed(release: Workspace, secret: str = "") -> list[Fault]:
     """Returns the faults of a release. Older ones have none. Errors: Failure."""
     try:
-        table = tomllib.loads((release.root / TABLE).read_text(encoding="utf-8"))
+        table = tomllib.loads(read_text(release.root / TABLE))
         found = [Fault(**fields) for fields in table.get("fault", [])]
     except FileNotFoundError:
         return []

@@ -15,6 +15,7 @@ from ..console import Failure, say, warn
 from ..flags import Parser
 from ..grade import points
 from ..grade.report import printable
+from ..text import read_text
 from ..workspace import HANDOUT, Workspace, shown
 from .autograde import ASSEMBLE
 from .layout import editable_files, needed_files
@@ -76,5 +77,5 @@ def own_sources(workspace: Workspace, rules: dict[str, Any]) -> list[str]:
 def open_holes(workspace: Workspace) -> list[str]:
     """Returns the open holes of the released parts."""
     files = [workspace.root / name for name in needed_files(workspace, ())]
-    texts = [file.read_text(encoding="utf-8", errors="replace") for file in files]
+    texts = [read_text(file, "replace") for file in files]
     return list(dict.fromkeys(m[2] for text in texts for m in points.MARK.finditer(text) if m[2]))

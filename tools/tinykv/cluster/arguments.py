@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from ..console import UsageError
+from ..text import read_text
 
 
 def pairs(flags: Sequence[str]) -> dict[str, str]:
@@ -17,6 +18,6 @@ def pairs(flags: Sequence[str]) -> dict[str, str]:
 def settings(config: Path) -> dict[str, object]:
     """Returns the top-level keys of a configuration file."""
     try:
-        return tomllib.loads(config.read_text(encoding="utf-8"))
+        return tomllib.loads(read_text(config))
     except tomllib.TOMLDecodeError as error:
         raise UsageError(f"{config}: {error}") from error

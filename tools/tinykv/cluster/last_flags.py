@@ -13,6 +13,7 @@ from typing import Any
 
 from ..console import Failure, say, warn
 from ..files import write_atomically
+from ..text import read_text
 from ..workspace import Workspace, shown
 from . import address as addresses, arguments, installed, owner, plans, security
 from .plans import Options
@@ -53,7 +54,7 @@ def load(workspace: Workspace) -> Options | None:
     if not installed.ROOT or not path(workspace).exists():
         return None
     try:
-        values = json.loads(path(workspace).read_text(encoding="utf-8-sig"))
+        values = json.loads(read_text(path(workspace)))
         for name, value in values.items():
             if name in PATHS:
                 values[name] = workspace.root / value

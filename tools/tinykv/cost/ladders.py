@@ -10,6 +10,7 @@ from typing import Any
 
 from ..console import Failure
 from ..grade.points import COST_PREFIX, Manifest, Task
+from ..text import read_text
 from ..workspace import Workspace, shown
 
 FILES = "graders/*/costs.toml"
@@ -67,7 +68,7 @@ def load(workspace: Workspace, manifest: Manifest) -> list[Ladder]:
     found: list[Ladder] = []
     for file in workspace.root.glob(FILES):
         try:
-            found += map(ladder_of, tomllib.loads(file.read_text(encoding="utf-8-sig"))["ladder"])
+            found += map(ladder_of, tomllib.loads(read_text(file))["ladder"])
         except KeyError as error:
             raise Failure(f"{shown(file)}: {error} is missing") from error
         except (ValueError, TypeError) as error:

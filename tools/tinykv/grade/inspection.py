@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from .. import cpp_text
+from ..text import read_text
 from ..workspace import EDITABLE, Workspace
 
 FINDINGS_MAX = 10
@@ -104,7 +105,7 @@ def findings(workspace: Workspace, preset: str) -> list[str]:
 
 def code_of(file: Path) -> str:
     """Returns a source as the preprocessor reads it, without comments and literals."""
-    text = file.read_text(encoding="utf-8", errors="replace")
+    text = read_text(file, "replace")
     return cpp_text.code_of(re.sub(r"\\[ \t]*\n", "", text))
 
 

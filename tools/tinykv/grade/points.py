@@ -13,6 +13,7 @@ from .. import course
 from ..console import Failure, UsageError, did_you_mean
 from ..cpp_text import line_of
 from ..files import listed
+from ..text import read_text
 from ..workspace import Workspace, shown
 
 
@@ -207,7 +208,7 @@ def with_holes_of_parts(task: Task, tasks: Sequence[Task]) -> Task:
 def load_stage(file: Path) -> Manifest:
     """Reads the parts and tasks of one stage. Errors: Failure."""
     try:
-        return manifest_of(file.read_text(encoding="utf-8"))
+        return manifest_of(read_text(file))
     except (ValueError, tomllib.TOMLDecodeError) as error:
         raise Failure(f"{shown(file)}: {error}") from error
 
@@ -358,7 +359,7 @@ def sources(workspace: Workspace) -> dict[str, str]:
     """Returns the texts of the C++ files that may contain holes. Replaces invalid UTF-8."""
     files = {name: workspace.root / name for name in listed(workspace, [".h", ".cc"])}
     return {
-        name: file.read_text(encoding="utf-8", errors="replace")
+        name: read_text(file, "replace")
         for name, file in files.items()
         if file.is_file()
         and not name.startswith(("graders/", "."))

@@ -11,6 +11,7 @@ from pathlib import Path, PurePosixPath
 
 from .. import cpp_text, holes
 from ..files import files_of_student
+from ..text import read_text
 from ..workspace import STUBS, Workspace
 from . import points
 from .result import Function
@@ -37,7 +38,7 @@ def functions_of(workspace: Workspace, part: str) -> list[Function]:
         return [one for name in texts for one in marked(name, texts[name], part)]
     files = {name: workspace.root / name for name in files_of_student(workspace)}
     files = {name: file for name, file in files.items() if file.is_file()}
-    texts = {name: file.read_text("utf-8", "replace") for name, file in files.items()}
+    texts = {name: read_text(file, "replace") for name, file in files.items()}
     stubs = stubs_of(workspace)
     found = []
     for name, text in texts.items():

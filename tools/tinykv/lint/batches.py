@@ -16,6 +16,7 @@ from functools import cache
 from pathlib import Path
 
 from .. import cpp_text
+from ..text import read_text
 
 # This bounds the memory of a run.
 SOURCES_MAX = 16
@@ -74,7 +75,7 @@ def plan(sources: Sequence[Source]) -> list[list[Source]]:
 
 def code_of(file: Path) -> str:
     """Returns the text of a file without comments and literals."""
-    return cpp_text.code_of(file.read_text(encoding="utf-8", errors="replace"))
+    return cpp_text.code_of(read_text(file, "replace"))
 
 
 def may_have_unused_using(file: Path) -> bool:

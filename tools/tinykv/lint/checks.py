@@ -11,6 +11,7 @@ from ..console import GREEN, RED, Failure, Step, colour, say
 from ..files import listed
 from ..gtest_report import FailedCase, Tally
 from ..process import capture
+from ..text import read_text
 from ..workspace import Workspace
 from . import clang_tidy, rules
 from .source import Source
@@ -48,7 +49,7 @@ def quick_checks(workspace: Workspace) -> list[Check]:
     """Returns the house rules and the formatting, which take seconds. ./tinykv test runs them."""
     files = sources(workspace)
     read = [
-        Source(PurePosixPath(file), (workspace.root / file).read_text(encoding="utf-8"))
+        Source(PurePosixPath(file), read_text(workspace.root / file, "replace"))
         for file in files
     ]
 

@@ -9,6 +9,7 @@ from ..console import Failure, Step, UsageError, did_you_mean
 from ..grade.grader import Options, grade
 from ..grade.playable import SCENE_TASKS, SEARCH_TASK, TASKS, TRACE_TASKS
 from ..grade.verdicts import PASSED
+from ..text import read_text
 from ..workspace import Workspace
 from . import steps, tour
 from .core import Core, Run, reason_of
@@ -34,7 +35,7 @@ def text_of(workspace: Workspace, word: str) -> str:
         bytes_max = TRACE_BYTES_MAX if path.suffix == ".html" else SCRIPT_BYTES_MAX
         if path.stat().st_size > bytes_max:
             raise Failure(f"{word} is too large; the limit is {bytes_max >> 10} KiB")
-        return path.read_text(encoding="utf-8", errors="replace")
+        return read_text(path)
     named = {name: text for task in scripts_of(workspace).values() for name, text in task.items()}
     named[tour.NAME] = tour.SCRIPT.read_text(encoding="utf-8")
     if word not in named:

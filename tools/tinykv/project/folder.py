@@ -11,6 +11,7 @@ from .. import bug_file
 from ..console import Failure, UsageError
 from ..files import SOURCES, listed
 from ..grade import points
+from ..text import read_text
 from ..workspace import OWNER_LINES, Workspace
 
 PROJECTS = "project"
@@ -136,7 +137,5 @@ def task_of(table: dict[str, object]) -> points.Task:
 
 def text_of(file: Path) -> str:
     """Reads a file as any editor may have saved it. Drops the spaces at the ends of lines."""
-    content = file.read_bytes()
-    is_wide = content.startswith((b"\xff\xfe", b"\xfe\xff"))
-    text = content.decode("utf-16" if is_wide else "utf-8-sig", "replace")
-    return "\n".join(line.rstrip(" \t") for line in re.split(r"\r\n?|\n", text))
+    text = read_text(file, "replace" if file.suffix in SOURCES else "strict")
+    return "\n".join(line.rstrip(" \t") for line in text.split("\n"))

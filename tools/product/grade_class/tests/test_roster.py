@@ -29,7 +29,7 @@ class RosterTest(ScratchTest):
         forms = {
             "clean": CLEAN,
             "byte order mark": CLEAN.encode("utf-8-sig"),
-            "Windows": CLEAN.replace("\n", "\r\n").encode("cp1252"),
+            "Windows": CLEAN.replace("\n", "\r\n"),
             "old Mac": CLEAN.replace("\n", "\r"),
             "Unicode text": SEMICOLONS.replace(";", "\t").encode("utf-16"),
             "semicolons": f"sep=;\n{SEMICOLONS}",
@@ -85,7 +85,7 @@ class RosterTest(ScratchTest):
             ('name,url\n"Li,a\nWu,b\n', "line 2: a quote is not closed"),
             ('name,url,notes\nLi,./a,"5 inch\nWu,./b,x\n', "line 2: a quote is not closed"),
             ("name,url,group\nNgata, Ré,./a\n", "line 2: 'Ré' is no URL"),
-            ("name,url\nMüller,./a".encode("cp850"), "save the roster as CSV UTF-8"),
+            ("name,url\nMüller,./a".encode("cp1252"), "line 2 is not in UTF-8; save the file as"),
             ("name,url\n,./u\n", "line 2 has neither"),
             ("name,url,deadline\nLi,./a,3/4/2027\n", "line 2: '3/4/2027' is not like"),
             ("name,url,deadline\nLi,./a,46450.5\n", "line 2: '46450.5' is not like"),
