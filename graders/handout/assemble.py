@@ -145,9 +145,7 @@ def same(trusted: Path, student: Path, name: str) -> bool:
 
 
 def as_saved_on_linux(content: bytes) -> bytes:
-    """Returns a text in UTF-8, without a byte order mark and with plain line ends."""
-    if content.startswith((b"\xff\xfe", b"\xfe\xff")):
-        content = content.decode("utf-16", errors="replace").encode()
+    """Returns a text without the byte order mark of UTF-8, and with plain line ends."""
     return content.removeprefix(b"\xef\xbb\xbf").replace(b"\r\n", b"\n")
 
 

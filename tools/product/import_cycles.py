@@ -17,9 +17,9 @@ from pathlib import Path
 # Tests may import anything. The client for Python is no part of ./tinykv.
 EXEMPT = re.compile(r"[/_]tests/|^tools/product/python/")
 
-# This import closes a cycle on purpose. build has the flag --solution, and the tree of a solution
-# is written by the generator of hand-outs, which builds, too.
-ALLOWED = ("tinykv.solution", "product.solution_tree")
+# These imports close a cycle on purpose. build has the flag --solution, which needs the generator
+# of hand-outs and the sandbox, and both of them build, too.
+ALLOWED = {("tinykv.solution", "product.solution_tree"), ("tinykv.solution", "product.sandboxed")}
 
 
 def cycles(root: Path) -> list[str]:
@@ -37,7 +37,7 @@ def cycles(root: Path) -> list[str]:
             other = tuple(name.split("."))
             depth = next((n for n in range(2, len(own)) if own[:n] != other[:n]), len(own))
             importer, imported = ".".join(own[:depth]), ".".join(other[:depth])
-            if (importer, imported) != ALLOWED:
+            if (importer, imported) not in ALLOWED:
                 places.setdefault(importer, {}).setdefault(imported, f"{shown}:{line}")
     try:
         graphlib.TopologicalSorter(places).prepare()

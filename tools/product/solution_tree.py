@@ -18,7 +18,9 @@ from types import ModuleType
 from tinykv import cpp_text
 from tinykv.console import Failure, say, warn
 from tinykv.course import OPEN, Course
+from tinykv.files import make_private_folder
 from tinykv.solution import SECOND_SOLUTIONS, text_of
+from tinykv.text import for_compiler, read_text
 from tinykv.workspace import EDITABLE, HANDOUT, Workspace, here, shown
 
 from .handout import open_classes, repository, tree
@@ -48,6 +50,7 @@ def write(checkout: Workspace, solution: str, stage: int, copy: Workspace) -> No
             say(f"the hand-out is of another commit; if it does not compile here, run {update}")
     else:
         raise Failure(f"{text_of(solution)} is no hand-out: it lacks {HANDOUT} or {EDITABLE}")
+    make_private_folder(copy.root.parent)
     lay_out(files, copy)
     if EDITABLE in files:
         say(f"the student's files are listed in {shown(copy.root / EDITABLE)}")
@@ -56,7 +59,7 @@ def write(checkout: Workspace, solution: str, stage: int, copy: Workspace) -> No
 def patched(reference: Tree, files: Sequence[Path]) -> Tree:
     """Returns the reference after these patches."""
     for file in files:
-        patch = file.read_text(encoding="utf-8", errors="surrogateescape")
+        patch = read_text(file, "surrogateescape")
         names = {name for pair in patches.DIFF.findall(patch) for name in pair}
         if not names:
             raise Failure(f"{shown(file)} is no patch as git diff makes it, and no hand-out")
@@ -137,7 +140,7 @@ def check_version(root: Path, course: Course, parts: Mapping[str, str], stage: i
 
 def origin_of(root: Path) -> str:
     """Returns the line that names the commit of a hand-out."""
-    return (root / HANDOUT).read_text(encoding="utf-8-sig", errors="replace").strip()
+    return read_text(root / HANDOUT).strip()
 
 
 def has_own_engine(root: Path) -> bool:
@@ -173,7 +176,7 @@ def ignored_files(root: Path, taken: Collection[str]) -> list[str]:
 def read(root: Path, name: str) -> bytes | str:
     """Returns the content of a student's file, or the reason why the grading refuses it."""
     try:
-        return bytes(grading().read(root, name))
+        return for_compiler(grading().read(root, name), name, "replace")
     except grading().Refused as why:
         return str(why)
 

@@ -95,8 +95,12 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         if options.editor or options.bin:
             parser.error("--solution works without --editor and --bin")
         # Some unit tests expect our design, so the default is not to build everything.
+        targets = options.target or list(BIN.values())
+        if solution.needs_sandbox(options):
+            words = ["./tinykv", "build", options.preset, *(f"--target={one}" for one in targets)]
+            return solution.run_in_sandbox(workspace, options.solution, words)
         tree = solution.prepared(workspace, options.solution)
-        build(tree, options.preset, options.target or list(BIN.values()))
+        build(tree, options.preset, targets)
         say(f"the programs are in {shown(tree.build(options.preset) / 'bin')}")
     elif options.editor:
         prepare_editor(workspace)

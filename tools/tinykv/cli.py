@@ -126,6 +126,7 @@ COMMANDS = {
             "product.handout.command", "generate the tree that students get, or check it"
         ),
         "grade-class": Command("product.grade_class.command", "grade all submissions of a class"),
+        "sandbox": Command("product.sandboxed", "run a command on a student's tree, in a sandbox"),
         "exam": Command("product.exam.command", "write a midterm or a final exam, with its key"),
         "book": Command("product.book.command", "build the book as a site that needs no network"),
         "mutants": Command("product.mutants.command", "test the graders with planted bugs"),
@@ -139,7 +140,9 @@ COMMANDS = {
 }
 
 # These commands are missing in a hand-out, and so are those whose module it lacks.
-REFERENCE_ONLY = {"book", "exam", "fuzz", "grade-class", "handout", "mutants", "solution", "start"}
+REFERENCE_ONLY = {
+    *("book", "exam", "fuzz", "grade-class", "handout", "mutants", "sandbox", "solution", "start")
+}
 HANDOUT_ONLY = {"autograde", "kit", "restore", "submit", "update"}
 
 

@@ -2,16 +2,21 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
-from collections.abc import Sequence
+import stat
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from .console import Failure
 from .git import git
-from .workspace import EDITABLE, Workspace
+from .workspace import EDITABLE, Workspace, shown
 
 # Without git, these folders are left out. Git would ignore them too.
 IGNORED = {".git", ".pytest_cache", ".tinykv", "build", "__pycache__"}
+
+# With this umask, new files and folders are closed to other accounts.
+PRIVATE = 0o077
 
 # The official grading takes C++ files with these suffixes.
 SOURCES = (".h", ".hpp", ".cc", ".cpp")
@@ -58,6 +63,24 @@ def write_atomically(path: Path, text: str) -> None:
     draft = path.with_name(f"{path.name}.new")
     draft.write_text(text, encoding="utf-8")
     os.replace(draft, path)
+
+
+@contextlib.contextmanager
+def with_umask(mask: int) -> Iterator[None]:
+    """Sets the umask of all threads and of new programs within a block."""
+    before = os.umask(mask)
+    try:
+        yield
+    finally:
+        os.umask(before)
+
+
+def make_private_folder(folder: Path) -> None:
+    """Creates a folder if necessary, and closes it to other accounts. Errors: Failure."""
+    folder.mkdir(0o700, parents=True, exist_ok=True)
+    if folder.stat().st_mode & stat.S_ISVTX:  # /tmp is such a folder.
+        raise Failure(f"{shown(folder)} is a folder for all accounts; name a new one inside of it")
+    folder.chmod(0o700)
 
 
 def asked_of_git(workspace: Workspace) -> set[str]:

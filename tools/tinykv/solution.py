@@ -2,16 +2,23 @@
 
 A solution is named by a text: the absolute path of a hand-out or a patch, or names from
 graders/self such as V05+V06. The empty text stands for the code of the checkout itself.
+
+A hand-out or a patch may be a stranger's code. A command then runs itself again in a sandbox,
+without --solution, in the copy of the checkout that has this code.
 """
 
 from __future__ import annotations
 
 import argparse
+import contextlib
 import hashlib
 import os
 import re
 import shlex
+import sys
+from collections.abc import Sequence
 from pathlib import Path
+from typing import IO
 
 from .console import UsageError, did_you_mean
 from .flags import Parser
@@ -33,6 +40,9 @@ def add_flag(workspace: Workspace, parser: Parser) -> None:
         metavar="DIR",
         help=argparse.SUPPRESS if workspace.is_handout else about,
     )
+    about = "with --solution: run the code with your own rights; only for your own code"
+    about = argparse.SUPPRESS if workspace.is_handout else about
+    parser.add_argument("--no-sandbox", action="store_true", help=about)
 
 
 def parse(workspace: Workspace, word: str) -> str:
@@ -40,7 +50,7 @@ def parse(workspace: Workspace, word: str) -> str:
     if workspace.is_handout:
         raise UsageError(
             "--solution works only in a checkout of the course, because a hand-out lacks the "
-            f"product; there, add --solution {shlex.quote(str(workspace.root))}"
+            f"product; there, add --solution {shlex.quote(str(workspace.root))} --no-sandbox"
         )
     known = sorted(file.stem for file in (workspace.root / SECOND_SOLUTIONS).glob("*.patch"))
     path = Path(os.path.realpath(os.path.expanduser(word)))
@@ -62,6 +72,11 @@ def parse(workspace: Workspace, word: str) -> str:
 def text_of(solution: str) -> str:
     """Returns the value of --solution as a user would type it."""
     return shlex.quote(shown(Path(solution)))
+
+
+def flags_of(solution: str) -> str:
+    """Returns the flags that run a solution outside of a sandbox."""
+    return f"--solution {text_of(solution)}{' --no-sandbox' * os.path.isabs(solution)}"
 
 
 def described(solution: str) -> str:
@@ -99,3 +114,30 @@ def prepared(workspace: Workspace, solution: str | None, stage: int = LAST_STAGE
     tree = tree_of(workspace, solution)
     solution_tree.write(workspace, solution, stage, tree)
     return tree
+
+
+def needs_sandbox(options: argparse.Namespace) -> bool:
+    """Returns whether the flags name code that is not ours, and the user has not vouched for it."""
+    return os.path.isabs(options.solution or "") and not options.no_sandbox
+
+
+def without_flag(words: Sequence[str]) -> list[str]:
+    """Returns the words of a command without --solution and its value."""
+    parser = Parser()
+    parser.add_argument("--solution")
+    return parser.parse_known_args(words)[1]
+
+
+def run_in_sandbox(
+    workspace: Workspace,
+    solution: str,
+    words: Sequence[str],
+    stage: int = LAST_STAGE,
+    stdout: IO[str] | None = None,
+) -> int:
+    """Runs a command in the root of the solution's tree, in a sandbox. Errors: Failure."""
+    with contextlib.redirect_stdout(sys.stderr):  # The command may print JSON.
+        tree = prepared(workspace, solution, stage)
+    from product import sandboxed  # Hand-outs lack this module.
+
+    return sandboxed.run(workspace, tree.root, words, stdout=stdout)

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import argparse
 import contextlib
+import json
 import shutil
 import tempfile
 import time
@@ -24,15 +26,19 @@ from tinykv.console import (
     duration,
     say,
 )
+from tinykv.files import with_umask
 from tinykv.flags import Parser
 from tinykv.workspace import Workspace, shown
 
-from .. import install
+from .. import install, sandboxed
 from ..install import Command, Unavailable
 from . import calls, examples, loads, own_client, ycsb
 from .arena import Arena, add_programs_flag, find_programs
 
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
+
+# In a sandbox, this has the command of each client's driver, or the reason why it is unavailable.
+PREINSTALLED: dict[str, Command | str] = {}
 
 
 @dataclass(frozen=True)
@@ -71,7 +77,7 @@ class Library:
     def __call__(self, workspace: Workspace, arena: Arena, program: Command) -> str:
         drivers = [arena.connect(program) for _ in range(3)]
         scene = calls.Scene(
-            arena.mode, *drivers[:2], lambda: arena.connect(install.go(workspace, "go"))
+            arena.mode, *drivers[:2], lambda: arena.connect(driver_of(workspace, "client-go"))
         )
         scene.reset()  # The client learns the first region, so the splits make its cache wrong.
         for key in calls.SPLITS:
@@ -213,18 +219,50 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     parser.add_argument("--all", action="store_true", help="test all clients")
     add_programs_flag(parser)
     solution.add_flag(workspace, parser)
+    parser.add_argument("--drivers", type=json.loads, help=argparse.SUPPRESS)  # See in_sandbox().
     options = parser.parse(words)
     if options.all and options.names:
         parser.error("use either names or --all")
     if options.solution and options.programs:
         parser.error("use either --solution or --programs")
     names = options.names or [n for n, client in CLIENTS.items() if client.by_default or options.all]
+    if solution.needs_sandbox(options):
+        return in_sandbox(workspace, options.solution, names)
+    PREINSTALLED.update(options.drivers or {})
     programs = find_programs(solution.prepared(workspace, options.solution), options.programs)
     verdicts = Counter(
         verdict for name in names for verdict in test_client(workspace, programs, name)
     )
     say(", ".join(f"{verdicts[verdict]} {verdict}" for verdict in (PASSED, FAILED, SKIPPED)))
     return 1 if verdicts[FAILED] else 0
+
+
+def in_sandbox(workspace: Workspace, code: str, names: Sequence[str]) -> int:
+    """Installs the clients, which needs the network, and runs their tests in a sandbox."""
+    tree = solution.prepared(workspace, code)
+    drivers: dict[str, list[str] | str] = {}
+    readable = [install.output(workspace)]
+    for name in dict.fromkeys([*names, "client-go"]):  # The checks of locks need client-go.
+        try:
+            with Step(f"installing {name}"), with_umask(0o022):  # Another user may run them.
+                program, *rest = map(str, CLIENTS[name].install(workspace))
+        except Unavailable as reason:
+            drivers[name] = str(reason)
+            continue
+        path = Path(shutil.which(program) or program)
+        drivers[name] = [str(path), *(one.replace(f"{workspace.tools}/", "tools/") for one in rest)]
+        # Python and Java need these folders of their installation.
+        readable += [path, *(path.resolve().parents[1] / folder for folder in ("lib", "conf"))]
+    words = ["./tinykv", "clients", *names, "--drivers", json.dumps(drivers)]
+    return sandboxed.run(workspace, tree.root, words, readable)
+
+
+def driver_of(workspace: Workspace, name: str) -> Command:
+    """Installs a client, and returns the command of its driver. Errors: Unavailable; Failure."""
+    found = PREINSTALLED.get(name) or CLIENTS[name].install(workspace)
+    if isinstance(found, str):
+        raise Unavailable(found)
+    return found
 
 
 def known(name: str) -> str:
@@ -239,6 +277,8 @@ def test_client(workspace: Workspace, programs: Path, name: str) -> list[str]:
     """Installs a client and runs its tests. Prints and returns their verdicts."""
     client = CLIENTS[name]
     tests = list(client.tests)
+    if PREINSTALLED:  # The examples download their clients, and a sandbox has no network.
+        tests = [test for test in tests if test.name not in examples.DOCUMENTS]
     if workspace.is_handout:  # Only the product runs the examples, and has a raw port.
         page = "docs/use/tikv-clients.md"
         tests = [test for test in tests if examples.DOCUMENTS.get(test.name) != page]
@@ -246,7 +286,7 @@ def test_client(workspace: Workspace, programs: Path, name: str) -> list[str]:
         tests += [at_raw_port(test) for test in tests if test.mode == "raw"]
     try:
         with Step(f"installing {name}"):
-            program = client.install(workspace)
+            program = driver_of(workspace, name)
     except (Unavailable, Failure) as problem:
         return [report_problem(name, problem)] * len(tests)
     verdicts = []

@@ -11,8 +11,9 @@ from random import Random
 
 from tinykv import build, flags
 from tinykv.console import Failure, say
-from tinykv.files import write_atomically
+from tinykv.files import PRIVATE, with_umask, write_atomically
 from tinykv.play.core import TARGET, Core
+from tinykv.text import read_text
 from tinykv.workspace import Workspace, shown
 
 from . import group, history, members, pages, raft, store, transactions
@@ -70,7 +71,7 @@ class Examiner:
     def exam(self, file: Path, seed: int | None) -> pages.Exam:
         """Reads an exam, and fills in its numbers. Errors: Failure."""
         try:
-            text = tomllib.loads(file.read_text(encoding="utf-8"))
+            text = tomllib.loads(read_text(file))
             return pages.exam_of(text, seed, lambda name: self.values(name, seed))
         except KeyError as error:
             raise Failure(f"{shown(file)}: {error} is not defined") from error
@@ -88,11 +89,15 @@ def command(workspace: Workspace, parser: flags.Parser, words: Sequence[str]) ->
     default = workspace.build("exams")
     parser.add_argument("--out", type=Path, default=default, metavar="FOLDER", help=about)
     options = parser.parse(words)
-    options.out.mkdir(parents=True, exist_ok=True)
+    # A folder that exists may have other uses, so only the exams in it become private.
+    options.out.mkdir(0o700, parents=True, exist_ok=True)
+    for file in (file for name in EXAMS for file in options.out.glob(f"{name}-*.html")):
+        file.chmod(0o600)
     with ExitStack() as stack:
         exam = Examiner(workspace, stack).exam(TEXTS / f"{options.exam}.toml", options.seed)
     for what, ending, text in (("paper", "", exam.paper), ("key", "-key", exam.key)):
         path = options.out / f"{options.exam}-{exam.label}{ending}.html"
-        write_atomically(path, text)
+        with with_umask(PRIVATE):
+            write_atomically(path, text)
         say(f"the {what}: {shown(path)}")
     return 0

@@ -21,11 +21,12 @@ from tinykv.classroom.marks import marks_of, total
 from tinykv.console import Failure, UsageError, did_you_mean, say, warn
 from tinykv.cost.ladders import Ladder
 from tinykv.cost.measure import covered
-from tinykv.files import write_atomically
+from tinykv.files import PRIVATE, make_private_folder, with_umask, write_atomically
 from tinykv.flags import Parser, seed, whole_number
 from tinykv.grade import points
 from tinykv.grade.report import printable
 from tinykv.process import thread_pool
+from tinykv.text import read_text
 from tinykv.workspace import Workspace, shown
 
 from . import (
@@ -57,10 +58,10 @@ Canvas or Moodle, or a roster: a CSV file with the columns name and url, and opt
 deadline, commit, override and reason.
 
 The folder of --out gets grades.csv, canvas.csv, moodle.csv, index.html, feedback/ID.txt, the code
-of each student, and the secret first seed in seed-base.txt. Run the command again to continue
-after an interruption. What was collected and graded after its deadline stays, unless --collect or
---regrade names the student. The command prints each mark that changes; docs/teach/marks.md has
-the rules.
+of each student, and the secret first seed in seed-base.txt. Only your account can read it. Run
+the command again to continue after an interruption. What was collected and graded after its
+deadline stays, unless --collect or --regrade names the student. The command prints each mark that
+changes; docs/teach/marks.md has the rules.
 The folder remembers the parts and the flags that decide marks; the value none takes back
 --deadline, --column and --roster. Exits 0 if each student has a report, whatever the points."""
 
@@ -75,8 +76,6 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     release = Workspace(read.release.resolve())
     # A mistake in the first command must leave no folder behind.
     inputs = None if (read.out / "results" / "ledger").exists() else inputs_of(read, release)
-    for name in ("feedback", "results"):
-        (read.out / name).mkdir(parents=True, exist_ok=True)
     with reserved(read.out):
         ledger = Ledger(read.out / "results")
         return run(read, workspace, release, ledger, inputs if ledger.is_new else None)
@@ -84,8 +83,10 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
 
 @contextlib.contextmanager
 def reserved(out: Path) -> Iterator[None]:
-    """Keeps other commands out of the folder of --out. Errors: Failure if one is there."""
-    with (out / "results" / ".lock").open("w") as lock:
+    """Keeps other accounts and other commands out of the folder of --out. Errors: Failure."""
+    for folder in (out, out / "feedback", out / "results"):
+        make_private_folder(folder)
+    with with_umask(PRIVATE), (out / "results" / ".lock").open("w") as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
@@ -239,7 +240,7 @@ def limits_of(release: Workspace, parts: Sequence[str], read: argparse.Namespace
 def first_seed(file: Path, chosen: int | None) -> int:
     """Returns the chosen seed, or else that of the last run, or else a secret one."""
     if chosen is None and file.exists():
-        return seed(file.read_text(encoding="utf-8").strip())
+        return seed(read_text(file).strip())
     number = 1_000_000 + secrets.randbelow(10**12) if chosen is None else chosen
     write_atomically(file, f"{number}\n")
     return number

@@ -164,7 +164,11 @@ class Ledger:
     def keep(self, solution: Solution) -> None:
         """Copies the files of a solution. Several threads may call this."""
         with tempfile.TemporaryDirectory(dir=self.root, prefix=".new-") as draft:
-            shutil.copytree(solution.files, Path(draft, "files"))
+            Path(draft, "files").mkdir()
+            for name in walked(solution.files):  # The copies must not get the sandbox's modes.
+                copy = Path(draft, "files", name)
+                copy.parent.mkdir(parents=True, exist_ok=True)
+                shutil.copyfile(solution.files / name, copy)
             try:
                 os.rename(Path(draft, "files"), self.root / "files" / solution.digest)
             except OSError:

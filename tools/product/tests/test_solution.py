@@ -215,11 +215,12 @@ class SolutionTest(ScratchTest):
     def test_build_and_clients_compile_in_the_copy(self) -> None:
         self.hand_out(LOG, GET, TOP)
         self.prepare()
+        flags = ["--solution", "my tinykv", "--no-sandbox"]
         for words in (["build", "--target", "a_test"], ["clients"]):
             with mock.patch("tinykv.build.build", side_effect=Failure("built")) as build:
                 with self.assertRaisesRegex(Failure, "built"):
                     with contextlib.redirect_stdout(io.StringIO()):
-                        cli.dispatch(self.workspace, [*words, "--solution", "my tinykv"])
+                        cli.dispatch(self.workspace, [*words, *flags])
             self.assertEqual(build.call_args.args[0].root, self.copy)
 
     def test_the_second_solutions_of_the_course_apply_together(self) -> None:

@@ -61,9 +61,9 @@ class SolutionTest(RunningTest):
 
     def test_a_running_cluster_keeps_its_code(self) -> None:
         self.up(solution=self.mine)
-        self.assertIn("then ./tinykv up --solution 'my tinykv'\n", self.up())
+        self.assertIn("then ./tinykv up --solution 'my tinykv' --no-sandbox\n", self.up())
         self.kill_member(1)
-        self.assertIn("with ./tinykv up --solution 'my tinykv';", self.status()[1])
+        self.assertIn("with ./tinykv up --solution 'my tinykv' --no-sandbox;", self.status()[1])
         self.up()
         self.output(lambda: up.add_store(self.workspace))
         self.assertEqual(self.built, [solution.tree_of(self.workspace, self.mine)] * 3)

@@ -13,7 +13,7 @@ from pathlib import Path, PurePosixPath
 from .. import course, packages, setup
 from ..classroom import kit, layout
 from ..console import Failure, MachineFault, Step, UsageError, say
-from ..files import SOURCES, files_of_student, write_atomically
+from ..files import SOURCES, files_of_student, make_private_folder, write_atomically
 from ..flags import Parser, seed
 from ..grade import points
 from ..workspace import Workspace, shown
@@ -102,6 +102,7 @@ def planted_in_copy(trusted: Workspace, request: Request) -> list[Planted | None
     root = trusted.root / "build" / "checkoff"
     setup.ensure(packages.BUILD)  # The search has no terminal in which sudo could ask.
     with kit.reserved(trusted), Step(f"planting a bug in a copy of the code, in {shown(root)}"):
+        make_private_folder(root)
         kit.copy(trusted, root, {})
         words = [sys.executable, *request.words]
         done = subprocess.run(words, cwd=root, input=b"", capture_output=True, check=False)

@@ -19,10 +19,11 @@ from pathlib import Path
 
 from .. import course
 from ..console import Failure, MachineFault, say
-from ..files import SOURCES
+from ..files import PRIVATE, SOURCES, with_umask
 from ..flags import Parser, seed, whole_number
 from ..grade import points
 from ..grade.report import printable
+from ..text import for_compiler
 from ..workspace import HANDOUT, Workspace, shown
 from . import certificate, inside, layout, newest, sandbox
 from . import kit as kits
@@ -124,7 +125,10 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         parser.error(f"{read.student}: no such folder")
     limits = limits_for(workspace, read.parts)
     if read.json:
-        read.json.write_text("")  # If grading fails, no old result remains.
+        with with_umask(PRIVATE):
+            read.json.write_text("")  # If grading fails, no old result remains.
+        if read.json.is_file():
+            read.json.chmod(0o600)
     with tempfile.TemporaryDirectory(prefix="tinykv-autograde-") as folder:
         with cause_in(read.json if read.with_cause else None):
             solution = solution_of(workspace, read.student, Path(folder), read.parts)
@@ -188,6 +192,7 @@ def solution_of(
     arranged = layout.arranged(release, handed_in, parts)
     editable = layout.editable_files(release)
     own = {n: c for n, c in arranged.contents.items() if n in editable or is_new(release, n, c)}
+    own = {name: for_compiler(content, name, "replace") for name, content in own.items()}
     tree, whole = write_files(scratch / "student", own), scratch / "assembled"
     words = [sys.executable, "-I", *map(str, (release.root / ASSEMBLE, tree, whole))]
     answer = subprocess.run(words, capture_output=True, text=True, errors="replace", check=False)

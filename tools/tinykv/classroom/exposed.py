@@ -92,15 +92,18 @@ def is_below(path: Path, folders: Iterable[Path]) -> bool:
     return any(path.is_relative_to(folder) for folder in folders)
 
 
-def flags() -> tuple[str, ...]:
-    """Returns the flags of bubblewrap that show the system and the tools of a build."""
-    return flags_for(*(os.environ.get(name, "") for name in ("PATH", "CXX", "LD_LIBRARY_PATH")))
+def flags(more: Sequence[Path] = ()) -> tuple[str, ...]:
+    """Returns the flags of bubblewrap that show the system, the tools of a build, and `more`."""
+    variables = (os.environ.get(name, "") for name in ("PATH", "CXX", "LD_LIBRARY_PATH"))
+    return flags_for(tuple(more), *variables)
 
 
 @functools.cache
-def flags_for(*_variables: str) -> tuple[str, ...]:
+def flags_for(more: tuple[Path, ...], *_variables: str) -> tuple[str, ...]:
     """Works like flags(). The search starts several programs, so it runs once for each setting."""
     view = View()
+    for path in more:
+        view.add(path)
     add_python(view)
     add_compiler(view)
     add_cmake(view)

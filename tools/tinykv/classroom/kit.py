@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
-import os
 import shutil
 import sys
 from collections.abc import Iterator, Mapping, Sequence
@@ -17,7 +16,7 @@ from pathlib import Path
 
 from .. import packages, setup
 from ..console import Failure, say
-from ..files import listed
+from ..files import listed, make_private_folder, with_umask
 from ..flags import Parser, whole_number
 from ..grade import points
 from ..process import follow
@@ -95,16 +94,14 @@ def prepare(release: Workspace, parts: Sequence[str]) -> Kit:
     setup.ensure(packages.BUILD)  # The build below has no terminal in which sudo could ask.
     if (root / USED).exists():
         shutil.rmtree(root)
-    umask = os.umask(0o022)  # In a sandbox, another user reads the kit.
-    try:
+    make_private_folder(root.parent)  # The kit has the secret of its faults.
+    with with_umask(0o022):  # In a sandbox, another user reads the kit.
         copy(release, root, faults.for_kit(release, root))
         words = [sys.executable, "tools/main.py", "build"]
         words += [f"--target={part.program}" for part in manifest.parts if part.id in wanted]
         # A warning must not cost points, even if the instructor's environment makes it an error.
         if follow(words, say, cwd=root, env={"TINYKV_FAIL_ON_WARNINGS": "0"}) != 0:
             raise Failure(f"the release does not build in {shown(root)}; see above")
-    finally:
-        os.umask(umask)
     return Kit(release, root)
 
 

@@ -91,26 +91,47 @@ def check_kit(kit: Kit, limits: Limits) -> None:
         raise Failure("the kit does not work in the sandbox; see above", details)
 
 
-def isolated(*more: str) -> list[str]:
-    """Returns the beginning of a command that runs in an empty sandbox with `more` flags."""
+def unused_user() -> int:
+    """Returns the id of the user who runs the code if the caller is root."""
+    # The limit on processes does not apply to root, and counts all processes of another user.
+    return 1_000_000 + secrets.randbelow(1_000_000)
+
+
+def isolated(*more: str, user: int = 0, readable: Sequence[Path] = ()) -> list[str]:
+    """Returns the beginning of a command that runs in an empty sandbox with `more` flags.
+
+    If the caller is root, it runs as `user`, or else as an unused one.
+    """
     words = ["bwrap", "--die-with-parent", "--new-session", "--as-pid-1", "--clearenv"]
     words += [f"--unshare-{kind}" for kind in ("ipc", "pid", "net", "uts")]
     words += ["--proc", "/proc", "--dev", "/dev", *more]
-    words += exposed.flags()
+    words += exposed.flags(readable)
     words += ["--remount-ro", "/dev", "--remount-ro", "/"]
     if os.geteuid() != 0:
         return [*words, "--unshare-user"]
-    # The limit on processes does not apply to root, and counts all processes of another user.
-    user = str(1_000_000 + secrets.randbelow(1_000_000))
+    other = str(user or unused_user())
     words += ["--cap-add", "CAP_SETUID", "--cap-add", "CAP_SETGID"]
     # Process 1 remains root. Otherwise, bubblewrap would lack the right to end it.
     words += ["sh", "-c", '"$@" || exit', "sh"]
-    return [*words, "setpriv", "--reuid", user, "--regid", user, "--clear-groups"]
+    return [*words, "setpriv", "--reuid", other, "--regid", other, "--clear-groups"]
 
 
 def folders_above(path: Path) -> list[str]:
     """Returns flags that create the parents of a mount. By default, only root may enter them."""
     return [word for folder in reversed(path.parents[:-1]) for word in ("--dir", str(folder))]
+
+
+def working_in(
+    root: Path, mounts: Sequence[str], limits: Limits, user: int = 0, readable: Sequence[Path] = ()
+) -> list[str]:
+    """Returns the beginning of a command that can build in `root`, which `mounts` must provide."""
+    flags = ["--size", str(limits.disk_bytes), "--perms", "0777", "--tmpfs", "/tmp"]
+    flags += [*folders_above(root), *mounts]
+    flags += ["--chdir", str(root), "--setenv", "HOME", "/tmp", "--setenv", "LANG", "C.UTF-8"]
+    flags += ["--setenv", "CCACHE_DISABLE", "1"]
+    flags += ["--setenv", "TINYKV_JOBS", str(jobs(limits))]
+    begin = isolated(*flags, user=user, readable=readable)
+    return [*begin, *limited(limits), f"--nproc={limits.processes}"]
 
 
 def run(
@@ -123,14 +144,9 @@ def run(
 ) -> Ran:
     """Runs Python with `words` in a copy of the kit that has the student's `files`."""
     size = sum(file.stat().st_size for file in kit.root.rglob("*") if file.suffix != ".gch")
-    flags = ["--size", str(limits.disk_bytes), "--perms", "0777", "--tmpfs", "/tmp"]
-    flags += folders_above(kit.root)
-    flags += ["--size", str(size + limits.disk_bytes), "--perms", "0777", "--tmpfs", str(kit.root)]
-    flags += ["--ro-bind", str(kit.root), "/kit", "--ro-bind", str(files), "/student"]
-    flags += ["--chdir", str(kit.root), "--setenv", "HOME", "/tmp", "--setenv", "LANG", "C.UTF-8"]
-    flags += ["--setenv", "CCACHE_DISABLE", "1"]
-    flags += ["--setenv", "TINYKV_JOBS", str(jobs(limits))]
-    command = [*isolated(*flags), *limited(limits), f"--nproc={limits.processes}"]
+    mounts = ["--size", str(size + limits.disk_bytes), "--perms", "0777", "--tmpfs", str(kit.root)]
+    mounts += ["--ro-bind", str(kit.root), "/kit", "--ro-bind", str(files), "/student"]
+    command = working_in(kit.root, mounts, limits)
     command += ["sh", "-c", SCRIPT, "sh", str(exposed.python()), *words]
     return watched(command, kit.root, limits, stop, stdin)
 

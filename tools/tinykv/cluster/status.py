@@ -9,7 +9,7 @@ from pathlib import Path
 
 from ..console import GREEN, RED, colour, duration, say, warn
 from ..flags import Parser
-from ..solution import LAST_STAGE, text_of
+from ..solution import LAST_STAGE, flags_of, text_of
 from ..workspace import Workspace, shown
 from . import address as addresses, installed, leader, server, sql, state
 from .installed import script, title
@@ -140,7 +140,7 @@ def up_command(cluster: Cluster) -> str:
     if not cluster.solution:
         return f"{script()} up"
     stage = "" if cluster.stage == LAST_STAGE else f" --stage {cluster.stage}"
-    return f"./tinykv up{stage} --solution {text_of(cluster.solution)}"
+    return f"./tinykv up{stage} {flags_of(cluster.solution)}"
 
 
 def trouble_text(found: str, report: dict | None) -> str:

@@ -50,6 +50,13 @@ The scheduler uses the port of --scheduler-listen, TiKV's raw clients the next o
 dashboard the one after that. The ports of scheduler 2 are ten higher, and so on.
 """
 
+# A sandbox has its own network, so the user needs a shell in there.
+IN_SANDBOX = """./tinykv up "$@" </dev/null || exit
+echo "only this shell reaches the cluster, with tinykv-ctl; the command exit stops it"
+PATH=$PWD/build/release/bin:$PATH PS1='sandbox$ ' sh +m
+status=$?
+./tinykv down && exit $status"""
+
 
 def add_flags(workspace: Workspace, parser: Parser) -> None:
     """Adds the flags of ./tinykv up to `parser`."""
@@ -111,7 +118,7 @@ def add_flags(workspace: Workspace, parser: Parser) -> None:
         help="use mutual TLS and three users, with a temporary authority "
         "(see docs/operate/security.md)",
     )
-    flag("--insecure", action="store_true", help="allow addresses beyond loopback without TLS")
+    flag("--insecure", action="store_true", help="admit all accounts and machines without TLS")
     flag(
         "--sql",
         metavar="PROGRAM",
@@ -128,6 +135,8 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         solutions.add_flag(workspace, parser)
     arguments = parser.parse(words)
     if not arguments.add_store:
+        if solutions.needs_sandbox(arguments):
+            return up_in_sandbox(workspace, arguments, words)
         program = None if arguments.sql is None else Path(os.path.abspath(arguments.sql))
         if program is not None:
             sql.check(program, arguments)
@@ -138,6 +147,19 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     if len(words) > 1:
         raise UsageError("--add-store takes no other flags: the new store is like the others")
     return add_store(workspace)
+
+
+def up_in_sandbox(workspace: Workspace, arguments: argparse.Namespace, words: Sequence[str]) -> int:
+    """Starts a cluster with a student's code, and a shell. Returns when the shell ends."""
+    if arguments.data or arguments.config or arguments.sql:
+        raise UsageError(
+            "--data, --config and --sql name files that the sandbox of --solution lacks; if the "
+            "code is your own, add --no-sandbox"
+        )
+    stage = solutions.LAST_STAGE if arguments.stage is None else arguments.stage
+    plans.check(Options(stage=stage, solution=arguments.solution))
+    script = ["sh", "-c", IN_SANDBOX, "sh", *solutions.without_flag(words)]
+    return solutions.run_in_sandbox(workspace, arguments.solution, script, stage)
 
 
 def options_of(workspace: Workspace, arguments: argparse.Namespace) -> Options:

@@ -32,6 +32,12 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     known = ladders.load(workspace, manifest)
     read = parse(workspace, parser, words, known)
     to_stdout = read.json == Path("-")
+    if solution.needs_sandbox(read):
+        # The sandbox cannot open the file of --json, and prints JSON. The last flag counts.
+        words = ["./tinykv", "cost", *solution.without_flag(words), *["--json=-"] * bool(read.json)]
+        is_file = read.json and not to_stdout
+        with read.json.open("w") if is_file else contextlib.nullcontext() as file:
+            return solution.run_in_sandbox(workspace, read.solution, words, stdout=file)
     if read.json and not to_stdout:
         read.json.write_text("")  # If the command fails, no old result remains.
     with contextlib.redirect_stdout(sys.stderr) if to_stdout else contextlib.nullcontext():

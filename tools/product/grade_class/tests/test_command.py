@@ -20,6 +20,7 @@ from tests.helpers import ScratchTest, git
 from tinykv import cli
 from tinykv.classroom import autograde, sandbox
 from tinykv.console import Failure
+from tinykv.files import with_umask
 from tinykv.workspace import Workspace, here
 
 MAIN = """\
@@ -98,6 +99,21 @@ class ClassTest(ScratchTest):
         self.warnings = e.getvalue()
         with (self.out / "grades.csv").open(encoding="utf-8-sig", newline="") as file:
             return {row["name"]: row for row in csv.DictReader(file)}
+
+    def test_other_accounts_can_read_nothing_even_if_the_folder_existed(self):
+        self.student("ann", RIGHT)
+        with with_umask(0):
+            self.out.mkdir()
+            self.assertEqual(self.grade("--certificates", "50")["ann"]["status"], "graded")
+        paths = [self.out, *self.out.rglob("*"), self.root / "release/build"]
+        self.assertEqual([path for path in paths if path.stat().st_mode & 0o077], [])
+
+    def test_a_folder_for_all_accounts_is_refused(self):
+        self.student("ann", RIGHT)
+        self.out.mkdir()
+        self.out.chmod(0o1777)
+        self.assertRaisesRegex(Failure, "is a folder for all accounts", self.grade)
+        self.assertEqual(self.out.stat().st_mode & 0o7777, 0o1777)
 
     def test_points_are_weighted_and_feedback_has_the_secret_seed(self):
         self.student("right", RIGHT)
