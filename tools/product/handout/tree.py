@@ -144,7 +144,9 @@ NO_RELEASE = "OWNER/REPOSITORY", "0" * 40
 RELEASE = re.compile(r"(?P<repository>[\w.-]+/[\w.-]+)@(?P<commit>[0-9a-f]{40})")
 
 # read_project() reads only these. Users leave other files in a checkout, such as backups.
-OF_PROJECT = re.compile(r"(?:common|docs|graders|lsm|project|proto|stage\d-\w+|tools)/|CMake|README")
+OF_PROJECT = re.compile(
+    r"(?:common|docs|graders|lsm|project|proto|stage\d-\w+|tools)/|CMake|README|tinykv$"
+)
 
 
 @dataclass(frozen=True)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import io
+import os
 import re
 import shutil
 import subprocess
@@ -228,3 +229,4 @@ class SolutionTest(ScratchTest):
             self.workspace = here()
             self.prepare("V05+V06")
         self.assertTrue((self.copy / "common/client/txn/own/courier.cc").exists())
+        self.assertTrue(os.access(self.copy / "tinykv", os.X_OK), "a sandbox runs it")
