@@ -244,9 +244,12 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
     def _check_unbegun(self) -> None:
         """Lets the commit fail for a read or a lock that has neither begun nor been cancelled."""
         for name, call in self._unbegun.values():
-            tasks = (task for task in asyncio.all_tasks() if task.get_coro() is call)
-            is_waiting = inspect.getcoroutinestate(call) == inspect.CORO_CREATED
-            if is_waiting and not any(task.cancelling() for task in tasks):
+            if self._txn.has_ended or inspect.getcoroutinestate(call) != inspect.CORO_CREATED:
+                continue
+            task = next((one for one in asyncio.all_tasks() if one.get_coro() is call), None)
+            if task is None:
+                call.close()  # The commit reports it, so Python need not warn later.
+            if task is None or not task.cancelling():
                 self._txn.unawaited.append(name)
 
 
