@@ -77,7 +77,7 @@ class AccountsTest(ClusterTest):
 
     def test_the_operator_can_admit_all_accounts(self) -> None:
         users = self.file("users", "anonymous read\n")
-        for name, flag in (("users", f"--security.users-file={users}"), ("open", "--insecure")):
+        for name, flag in (("granted", f"--security.users-file={users}"), ("open", "--insecure")):
             server = self.cluster.add_server(name, "stage1-server")
             server.flags.append(flag)
             server.start()
