@@ -299,13 +299,13 @@ int RunProgram(int argc, char** argv) {
   // Keep gRPC running until the process ends. After a large request, its shutdown can take 10 s.
   grpc_init();
   const int code = Main(argc, argv);
-  const bool is_written = std::cout.flush().good();
+  absl::Status status;
+  if (!std::cout) status = DataLoss("standard output could not be written to its end");
+  if (!std::cout.flush()) status.Update(ErrnoStatus("write", "standard output", errno));
   // std::cin takes an error for the end of the input.
-  if (is_written && std::ferror(stdin) == 0) return code;
-  std::cerr << "tinykv-ctl: "
-            << (is_written ? "standard input could not be read to its end"
-                           : MessageOf(ErrnoStatus("write", "standard output", errno)))
-            << '\n';
+  if (std::ferror(stdin) != 0) status = DataLoss("standard input could not be read to its end");
+  if (status.ok()) return code;
+  std::cerr << "tinykv-ctl: " << MessageOf(status) << '\n';
   return Exit(ExitCode::kError);
 }
 

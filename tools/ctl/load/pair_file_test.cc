@@ -155,6 +155,8 @@ TEST(PairFile, NamesTheFlagsThatDecideBetweenTwoReadings) {
            {"key\tvalue\nuser\t1\n", "f:1: this row may", header, "user\t1\n"},
            {"name,age\nann,31\n", "f:1: this row may", header, "ann\t31\n"},
            {"name\tcity\nann\tRome\n", "--no-header", no_header, "name\tcity\nann\tRome\n"},
+           {"Name\tAge\nann\t31\n", "f:1: this row may", header, "ann\t31\n"},
+           {"Our users\t\na\t1\n", "f:1: this row may", header, "a\t1\n"},
            {"key,value\na,1\nkey,value\n", "f:3: this row looks", header, "a\t1\nkey\tvalue\n"},
            {"a\t1\nb\t10", "f:2: the last line has no end", tsv, "a\t1\nb\t10\n"},
            {"sep=\t\nz\t1\n", "--format tsv", tsv, "z\t1\n"},
@@ -199,6 +201,7 @@ TEST(PairFile, NamesTheLineAndTheCause) {
   for (const auto& [text, error] : std::vector<std::pair<std::string, std::string>>{
            {"a\t1\n\n\t2\n", "f:3: the key is empty"},
            {"key,value,note\ra,1,x\r", "f:1: a carriage return"},
+           {"a\t1\rb\t2\r", "f:1: a carriage return"},
            {"key,value\na,\"1\nb,2\n", "f:2: a quote is not closed"},
            {"key,value\na,\"1\n2\"\nb,Lee, Di\n", "f:4: the row has 3 columns"},
            {"a;1,5\nb;2,5\n", "--separator"},

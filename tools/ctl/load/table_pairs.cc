@@ -149,7 +149,7 @@ absl::StatusOr<Likeness> CompareWithDumps(TextFile& text) {
   KeyValue pair;
   for (text.BeginRecord(); text.ReadLine(line); text.BeginRecord()) {
     const size_t tab = line.find('\t');
-    if (tab == std::string::npos) return Likeness::kNone;
+    if (tab == std::string::npos || line.contains('\r')) return Likeness::kNone;
     if (text.is_cut()) line.resize(tab + 1);  // The value may end within an escape.
     if (!Unescape(line.substr(0, tab), &pair.key) || !Unescape(line.substr(tab + 1), &pair.value) ||
         pair.key <= last_key || TsvLine(pair) != line + '\n') {
@@ -245,8 +245,12 @@ absl::Status CheckTitles(const TextFile& text, const Layout& layout, bool may_be
     const bool is_in_doubt = WidthOf(layout.titles) == 2 && (may_be_dump || follows_record);
     return is_in_doubt ? AskForHeader(text, layout.first_line) : absl::OkStatus();
   }
-  if (may_be_dump || std::distance(first, rows.end()) < 2) return absl::OkStatus();
+  if (std::distance(first, rows.end()) < 2) return absl::OkStatus();
   const Cells& cells = first->second;
+  // The first key of a dump is often a word, too. So only one that stands out raises a doubt.
+  const bool stands_out = absl::ascii_isupper(cells[0][0]) &&
+                          !std::ranges::all_of(std::next(first)->second, HasOnlyWords);
+  if (may_be_dump && !stands_out) return absl::OkStatus();
   const bool is_in_doubt = cells.size() > 1 && WidthOf(cells) <= 2 && cells[0].size() > 1 &&
                            std::ranges::all_of(cells, HasOnlyWords);
   return is_in_doubt ? AskForHeader(text, first->first) : absl::OkStatus();
