@@ -84,11 +84,17 @@ def instruct(check: Check) -> None:
     terminal.run("grep -q stage2 graders/handout-files.txt")
 
 
-def give_marks(check: Check) -> None:
-    """Grades a class whose only student has committed our solution before the deadline."""
+def with_sandbox(check: Check) -> Terminal:
+    """Returns a newcomer who may create a sandbox. Errors: Skipped."""
     terminal = newcomer(check)
     if terminal.root.attempt("unshare --map-root-user --net true", USER)[0] != 0:
         raise Skipped("this machine refuses the user namespaces of the sandbox")
+    return terminal
+
+
+def give_marks(check: Check) -> None:
+    """Grades a class whose only student has committed our solution before the deadline."""
+    terminal = with_sandbox(check)
     terminal.run("export GIT_AUTHOR_DATE=2026-01-01T12:00Z GIT_COMMITTER_DATE=2026-01-01T12:00Z")
     write_example(terminal, "../course.toml")
     terminal.follow(HAND_OUT)
@@ -104,10 +110,10 @@ def give_marks(check: Check) -> None:
 
 def run_solution(check: Check) -> None:
     """Runs the product on a hand-out that has our solutions in its holes."""
-    terminal = newcomer(check)
+    terminal = with_sandbox(check)
     terminal.run("ann=../submissions/ann && ./tinykv start $ann")
     terminal.run("xargs cp --parents -t $ann <$ann/graders/handout-files.txt")
-    terminal.follow(SOLUTION)
+    terminal.follow(SOLUTION, {"./tinykv up": "echo tinykv-ctl put a b | ./tinykv up"})
 
 
 def prove(check: Check) -> None:
