@@ -293,7 +293,8 @@ class CommandLinesTest(ScratchTest):
             for number, place in places.items():
                 own = [f"--data={number}", f"--listen={place}", f"--cluster.store-id={number}"]
                 shared = ["--status-listen=127.0.0.1:0", f"--cluster.stores={stores}"]
-                servers.start("stage2-server", *own, *shared, "--cluster.new=true", "--cluster.id=7")
+                shared += ["--cluster.new=true", "--cluster.id=7"]
+                servers.start("stage2-server", *own, *shared)
             servers.wait_until("--address", places[1], "put", "a", "1")
             servers.wait_until("--address", places[2], "get", "a")
 
