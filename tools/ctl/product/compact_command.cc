@@ -20,7 +20,7 @@ struct StoreCompaction {
 
   void Ask(const Session& session, carepb::CompactRequest request) {
     if (!answer.ok()) return;
-    request.mutable_context()->set_cluster_id(session.options.cluster->id());
+    request.mutable_context()->set_cluster_id(WithBinding(session.options).cluster->id());
     session.deadline.RepeatWhileSilent([&] {
       answer = client.Ask(store.address, &care::CareClient::Stub::Compact, request);
       return answer.status();
