@@ -151,7 +151,8 @@ TEST_F(Stage2Server, RestoresABackupThatWasMadeUnderLoadAsANewCluster) {
   wrong["--cluster.id"] = "1";
   EXPECT_TRUE(Contains(Refusal(1, wrong), "another cluster.id"));
   for (const int store : {1, 2, 3}) Start(store, restore);
-  RawScanner scanner(*client, {.start = "key-", .end = "key."});
+  const auto of_copy = *RawClient::Open({.address = Addresses(), .deadline = kTimeout});
+  RawScanner scanner(*of_copy, {.start = "key-", .end = "key."});
   int found = 0;
   for (auto page = *scanner.Next(); !page.empty(); page = *scanner.Next()) {
     for (const KeyValue& pair : page) {
