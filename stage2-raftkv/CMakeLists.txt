@@ -140,11 +140,13 @@ tinykv_test(raftstore_test
 tinykv_library(stage2_program
   SOURCES server/backup_handler.cc server/check_handler.cc server/kept_file.cc server/leader_address.cc
     server/region_report.cc server/stage2_program.cc server/store_handover.cc server/store_server.cc
-    server/watched_disk.cc
+    server/waiting_readers.cc server/watched_disk.cc
   DEPENDS stage2_raftstore stage1_raw stage1_engine common_server)
 
 tinykv_test(region_report_test
-  SOURCES server/kept_file_test.cc server/region_report_test.cc DEPENDS stage2_program sim LABELS server)
+  SOURCES server/kept_file_test.cc server/region_report_test.cc server/waiting_readers_test.cc
+  DEPENDS stage2_program sim
+  LABELS server)
 
 tinykv_server(stage2-server SOURCES server/main.cc DEPENDS stage2_program)
 tinykv_test(stage2_program_test

@@ -32,6 +32,7 @@
 #include "stage2-raftkv/server/leader_address.h"
 #include "stage2-raftkv/server/region_report.h"
 #include "stage2-raftkv/server/served_store.h"
+#include "stage2-raftkv/server/waiting_readers.h"
 #include "stage2-raftkv/server/watched_disk.h"
 
 namespace tinykv {
@@ -234,7 +235,9 @@ void StoreServer::InstallHandlers(Server& server) {
   const auto addresses = [this] { return Addresses(); };
   storage_ = std::make_unique<RaftStorage>(*store_, *kv_, SystemClock());
   if (options_.wrap_storage) wrapped_storage_ = options_.wrap_storage(*storage_);
-  addressing_ = WithLeaderAddresses(wrapped_storage_ ? *wrapped_storage_ : *storage_, addresses);
+  off_raft_ = WithReadersOffRaft(wrapped_storage_ ? *wrapped_storage_ : *storage_, *raft_actor_,
+                                 *read_threads_);
+  addressing_ = WithLeaderAddresses(*off_raft_, addresses);
   // Only stage 2 has fixed stores. The later stages install raw handlers of their own.
   if (options_.serves_raw_requests && options_.stores_are_fixed) {
     handlers_ = std::make_unique<RawHandlers>(*addressing_, RawLimitsOf(config_.limits));

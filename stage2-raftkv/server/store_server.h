@@ -83,6 +83,8 @@ class StoreServer : public StageParts {
   Storage& storage() { return *storage_; }
   // Returns the storage for the requests of clients. Its errors tell them where the leader is.
   Storage& client_storage() { return *addressing_; }
+  // Returns the threads on which reads of clients continue after a round of heartbeats.
+  Executor& read_threads() { return *read_threads_; }
   raftstore::Engines engines() const { return {*raft_, *kv_}; }
   GrpcTransport& transport() { return *transport_; }
   // Returns the addresses of all stores that this store knows, including its own.
@@ -150,6 +152,7 @@ class StoreServer : public StageParts {
   std::unique_ptr<raftstore::Store> store_;
   std::unique_ptr<RaftStorage> storage_;
   std::unique_ptr<Storage> wrapped_storage_;  // null without StoreServerOptions::wrap_storage
+  std::unique_ptr<Storage> off_raft_;
   std::unique_ptr<Storage> addressing_;
   std::unique_ptr<RawHandlers> handlers_;
   std::unique_ptr<RegionReportHandler> reporter_;
@@ -157,6 +160,9 @@ class StoreServer : public StageParts {
   std::unique_ptr<Executor> check_thread_;
   std::unique_ptr<TableCheckHandler> check_handler_;
   std::unique_ptr<Metrics::Registration> collector_;
+  // This comes last, because its tasks use the other members.
+  const std::unique_ptr<Executor> read_threads_ =
+      MakeThreadExecutor({.threads = 4, .name = "reads"});
 };
 
 }  // namespace tinykv

@@ -111,6 +111,7 @@ struct RegionServer::Observations {
   std::unique_ptr<StoreCare> care = std::make_unique<StoreCare>();
   const Server* server = nullptr;  // null before Start()
   std::shared_ptr<void> watched_reporter;
+  std::shared_ptr<void> watched_reads;
 };
 
 absl::StatusOr<std::unique_ptr<GrpcSchedulerClient>> RegionServer::ConnectScheduler(
@@ -178,6 +179,7 @@ StoreServerOptions RegionServer::OptionsFor(const ServerConfig& config,
 // If the start has failed, Close() is not called.
 RegionServer::~RegionServer() {
   observed_->watched_reporter.reset();
+  observed_->watched_reads.reset();
   observed_->care->Close();
 }
 
@@ -261,6 +263,7 @@ void RegionServer::StartReporter(const Metrics& metrics, Monitor& monitor) {
   record.set_id(store().id());
   reporting_ = MakeThreadExecutor({.threads = 1, .name = "reporter"});
   observed_->watched_reporter = care().Watch("reporter", *reporting_);
+  observed_->watched_reads = care().Watch("reads", read_threads());
   std::function<asio::awaitable<void>(raftstore::RegionId)> divide_work;
   if (config_.cluster.region_requests > 0) {
     divide_work = [this](auto region) { return changes_->DivideWork(region, observed_->requests); };
