@@ -27,6 +27,13 @@ asio::awaitable<absl::Status> ResolveInTime(Services& services, kvrpcpb::LockInf
   co_return co_await operation.services().resolver.Resolve(std::move(lock));
 }
 
+// Returns the run whose body has begun `txn` beside its own transaction, or null.
+asio::awaitable<RunScope*> ScopeAround(Services& services, const Transaction& txn) {
+  const void* const coroutine = co_await CallingCoroutine();
+  RunScope* const scope = services.scopes->Find(coroutine);
+  co_return scope != nullptr && scope->txn() == &txn ? scope->outer() : scope;
+}
+
 }  // namespace
 
 IsolationLevel DefaultIsolation() {
@@ -150,6 +157,11 @@ asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::BeginRes
 asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& txn,
                                                            Retries& retries) {
   absl::Status turn = retries.CheckTurn(*txn.writes());
+  if (!turn.ok()) {
+    // An outer run may have the turn, and it waits for this transaction.
+    const RunScope* const scope = co_await ScopeAround(services_, txn);
+    if (scope != nullptr) co_return co_await CommitInRunScope(txn, retries.EndOfCommit());
+  }
   // The transaction that has the turn may be waiting for the locks of this one.
   if (!turn.ok() && txn.locks() == nullptr) co_return turn;
   if (txn.locks() == nullptr && retries.WantsTurn()) co_await retries.TakeTurn();
@@ -187,9 +199,7 @@ asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& tx
 
 asio::awaitable<absl::StatusOr<uint64_t>> Database::CommitInRunScope(const Transaction& txn,
                                                                      Duration end) {
-  const void* const coroutine = co_await CallingCoroutine();
-  RunScope* scope = services_.scopes->Find(coroutine);
-  if (scope != nullptr && scope->txn() == &txn) scope = scope->outer();
+  RunScope* const scope = co_await ScopeAround(services_, txn);
   if (scope != nullptr) TKV_CO_RETURN_IF_ERROR(scope->AdmitCommit(txn));
   if (txn.writes()->empty()) co_return txn.timestamp();
   const bool has_locks = txn.locks() != nullptr;
