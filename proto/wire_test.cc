@@ -163,6 +163,8 @@ TEST(Wire, NumbersAdditionsFromAHundredOn) {
   const auto numbers = NumbersIn(table);
   const auto check = [&numbers](const std::string& scope, const std::string& name, int number) {
     if (numbers.count({scope, ""}) == 0 || numbers.count({scope, absl::StrCat(number)}) > 0) return;
+    // TiKV's clients send this field, so TiKV has chosen its number.
+    if (scope == "kvrpcpb.Context" && name == "cluster_id" && number == 35) return;
     EXPECT_GE(number, kFirstAddition) << scope << "." << name << " is an addition";
   };
   for (const FileDescriptor* file : FilesOf(table)) {
