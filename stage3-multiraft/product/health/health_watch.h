@@ -89,7 +89,7 @@ class HealthWatch {
   StoreWaits replicas_{parts_.check.store, parts_.transport, parts_.check.clock};
   Duration awake_since_ = parts_.check.clock.Now();
   Facts facts_ = {.now = awake_since_};
-  std::map<StoreId, int> fitter_rounds_;           // in a row
+  std::map<StoreId, int> fitter_rounds_;  // in a row
   bool was_slow_ = false;
 
   // Each thread uses only those above it.
