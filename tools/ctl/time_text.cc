@@ -86,6 +86,14 @@ absl::StatusOr<Period> ParsePeriod(std::string_view text, uint64_t now) {
   uint64_t timestamp = 0;
   const auto [rest, error] = std::from_chars(text.data(), text.data() + text.size(), timestamp);
   if (error == std::errc() && rest == text.data() + text.size() && timestamp <= now) {
+    // Since 2001, a Unix time has ten or more digits, and a timestamp has eighteen.
+    constexpr uint64_t kYear2001 = 1'000'000'000;
+    constexpr uint64_t kTimestampOf2001 = (1000 * kYear2001) << kLogicalBits;
+    if (timestamp >= kYear2001 && timestamp < kTimestampOf2001 && now >= kTimestampOf2001) {
+      return InvalidArgument(Quote(text), " would be ", DateText(timestamp),
+                             "; write 18:03, or 5m for five minutes ago, or a timestamp of TinyKV, "
+                             "and not a Unix time");
+    }
     return Period{timestamp, timestamp};
   }
   if (const auto age = ParseDuration(text == "now" ? "0" : text); age.ok()) {

@@ -49,6 +49,9 @@ TEST(TimeText, UnderstandsZonesAndShortTimes) {
   EXPECT_EQ(first_of("1.5h"), "2026-12-23 16:33:20.123 UTC");
   EXPECT_EQ(ParsePeriod("0", kNow)->last, 0u);  // This is a timestamp, and not an age.
   EXPECT_EQ(ParsePeriod("now", kNow)->last, kNow);
+  for (const char* unix_time : {"1798000000", "1798000000000", "1798000000000000"}) {
+    EXPECT_FALSE(ParsePeriod(unix_time, kNow).ok()) << unix_time;
+  }
   for (const char* const text : {"14:03", "2026-12-22", "2026-12-22 15:25"}) {
     EXPECT_TRUE(ParsePeriod(text, kNow)->lacks_zone) << text;
   }
