@@ -154,6 +154,7 @@ TEST(PairFile, NamesTheFlagsThatDecideBetweenTwoReadings) {
            {"Year,2026\nkey,value\nz,3\n", "--header", header, "z\t3\n"},
            {"key\tvalue\nuser\t1\n", "f:1: this row may", header, "user\t1\n"},
            {"name,age\nann,31\n", "f:1: this row may", header, "ann\t31\n"},
+           {"sku,price_2024\na1,9\n", "f:1: this row may", header, "a1\t9\n"},
            {"name\tcity\nann\tRome\n", "--no-header", no_header, "name\tcity\nann\tRome\n"},
            {"Name\tAge\nann\t31\n", "f:1: this row may", header, "ann\t31\n"},
            {"Our users\t\na\t1\n", "f:1: this row may", header, "a\t1\n"},

@@ -234,6 +234,23 @@ bool HasOnlyWords(const std::string& cell) {
          cell.find_first_of("0123456789:/@{[") == std::string::npos;
 }
 
+// Returns whether `row` may have titles. A title may end with a number, as "address1" does. But if
+// the next row has the same word in that column, both are records.
+bool MayBeTitles(const Cells& row, const Cells& next) {
+  const auto word_in = [](const std::string& cell) {
+    return cell.substr(0, cell.find_last_not_of("0123456789") + 1);
+  };
+  for (size_t column = 0; column < row.size(); ++column) {
+    const std::string word = word_in(row[column]);
+    if (!HasOnlyWords(word)) return false;
+    if (word == row[column]) continue;
+    if (!absl::ascii_isalpha(word[0]) || (column < next.size() && word == word_in(next[column]))) {
+      return false;
+    }
+  }
+  return true;
+}
+
 // Returns an error if the titles may be a record, or the first record may be titles.
 absl::Status CheckTitles(const TextFile& text, const Layout& layout, bool may_be_dump) {
   const auto rows =
@@ -252,7 +269,7 @@ absl::Status CheckTitles(const TextFile& text, const Layout& layout, bool may_be
                           !std::ranges::all_of(std::next(first)->second, HasOnlyWords);
   if (may_be_dump && !stands_out) return absl::OkStatus();
   const bool is_in_doubt = cells.size() > 1 && WidthOf(cells) <= 2 && cells[0].size() > 1 &&
-                           std::ranges::all_of(cells, HasOnlyWords);
+                           MayBeTitles(cells, std::next(first)->second);
   return is_in_doubt ? AskForHeader(text, first->first) : absl::OkStatus();
 }
 
