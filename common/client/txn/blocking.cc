@@ -53,14 +53,16 @@ absl::StatusOr<uint64_t> RunOnThisThread(Database& database, std::optional<Isola
   RunScope scope(outer);
   run_of_thread = &scope;
   const absl::Cleanup leave = [outer] { run_of_thread = outer; };
-  bool changes_keys = false;
+  std::vector<std::string> changed;
   const auto attempt = [&](tinykv::Transaction& txn) -> absl::Status {
     scope.BeginAttempt(txn);
-    changes_keys = false;
+    changed.clear();
     Transaction blocking_txn(txn);
     TKV_RETURN_IF_ERROR(body(blocking_txn));
-    changes_keys = ChangesKeys(txn);
-    return outer != nullptr ? outer->AdmitCommit(txn) : absl::OkStatus();
+    scope.HandOverReads();
+    if (outer == nullptr) return absl::OkStatus();
+    changed = KeysChangedIn(txn);
+    return outer->AdmitCommit(txn);
   };
   // This is shared, because the last Post() may return after this function.
   const auto thread = std::make_shared<CallingThread>();
@@ -81,7 +83,7 @@ absl::StatusOr<uint64_t> RunOnThisThread(Database& database, std::optional<Isola
                  });
   while (!result) thread->RunNext();
   if (error != nullptr) std::rethrow_exception(error);
-  if (outer != nullptr && changes_keys) outer->NoteCommit(result->status());
+  if (outer != nullptr) outer->NoteCommit(result->status(), changed);
   return *std::move(result);
 }
 

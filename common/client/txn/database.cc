@@ -27,11 +27,14 @@ asio::awaitable<absl::Status> ResolveInTime(Services& services, kvrpcpb::LockInf
   co_return co_await operation.services().resolver.Resolve(std::move(lock));
 }
 
-// Returns the run whose body has begun `txn` beside its own transaction, or null.
+// Returns the run whose body has begun `txn` beside its own transaction, or null. `txn` is about to
+// commit, so it gets the reads that its own run has noted.
 asio::awaitable<RunScope*> ScopeAround(Services& services, const Transaction& txn) {
   const void* const coroutine = co_await CallingCoroutine();
   RunScope* const scope = services.scopes->Find(coroutine);
-  co_return scope != nullptr && scope->txn() == &txn ? scope->outer() : scope;
+  if (scope == nullptr || scope->txn() != &txn) co_return scope;
+  scope->HandOverReads();
+  co_return scope->outer();
 }
 
 }  // namespace
@@ -209,7 +212,7 @@ asio::awaitable<absl::StatusOr<uint64_t>> Database::CommitInRunScope(const Trans
   auto commit = has_locks ? txn.locks()->Commit() : CommitUntil(services_, txn, end);
   absl::StatusOr<uint64_t> result = co_await std::move(commit);
   if (result.ok()) txn.is_committed_ = true;
-  if (scope != nullptr && ChangesKeys(txn)) scope->NoteCommit(result.status());
+  if (scope != nullptr) scope->NoteCommit(result.status(), KeysChangedIn(txn));
   co_return result;
 }
 

@@ -1,6 +1,5 @@
 #include "common/client/txn/run_scope.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "common/base/status.h"
@@ -35,15 +34,29 @@ asio::awaitable<const void*> AddressOfFlag() {
 void RunScope::BeginAttempt(const Transaction& txn) {
   txn_ = &txn;
   has_earlier_commit_ = has_commit_;
+  ranges_read_.clear();
+  keys_changed_.clear();
+}
+
+void RunScope::HandOverReads() {
+  for (const auto& [start, end] : std::exchange(ranges_read_, {})) {
+    std::string rest = start;
+    for (auto key = keys_changed_.lower_bound(start);
+         key != keys_changed_.end() && (end.empty() || *key < end); ++key) {
+      if (rest < *key) txn_->reads()->Add(rest, *key);
+      rest = *key + '\0';
+    }
+    if (end.empty() || rest < end) txn_->reads()->Add(std::move(rest), end);
+  }
 }
 
 void RunScope::NoteRead(const std::string& start, const std::string& end) {
-  if (RecordedReads* const reads = txn_->reads()) reads->Add(start, end);
+  if (txn_->reads() != nullptr) ranges_read_.emplace(start, end);
   if (outer_ != nullptr) outer_->NoteRead(start, end);
 }
 
 absl::Status RunScope::AdmitCommit(const Transaction& other) {
-  if (!ChangesKeys(other)) {
+  if (KeysChangedIn(other).empty()) {
 #ifdef TINYKV_PRODUCT
     const RangeSet reads = KeysReadIn(other);
     for (const auto& [start, end] : reads.ranges()) NoteRead(start, end);
@@ -59,14 +72,19 @@ absl::Status RunScope::AdmitCommit(const Transaction& other) {
   return outer_ != nullptr ? outer_->AdmitCommit(other) : absl::OkStatus();
 }
 
-void RunScope::NoteCommit(const absl::Status& result) {
-  if (result.ok() || MayHaveCommitted(result)) has_commit_ = true;
-  if (outer_ != nullptr) outer_->NoteCommit(result);
+void RunScope::NoteCommit(const absl::Status& result, const std::vector<std::string>& keys) {
+  if (keys.empty() || (!result.ok() && !MayHaveCommitted(result))) return;
+  has_commit_ = true;
+  if (txn_->reads() != nullptr) keys_changed_.insert(keys.begin(), keys.end());
+  if (outer_ != nullptr) outer_->NoteCommit(result, keys);
 }
 
-bool ChangesKeys(const Transaction& txn) {
-  return std::ranges::any_of(
-      *txn.writes(), [](const auto& write) { return write.second.op != kvrpcpb::Op::Lock; });
+std::vector<std::string> KeysChangedIn(const Transaction& txn) {
+  std::vector<std::string> keys;
+  for (const auto& [key, write] : *txn.writes()) {
+    if (write.op != kvrpcpb::Op::Lock) keys.push_back(key);
+  }
+  return keys;
 }
 
 asio::awaitable<const void*> CallingCoroutine() {

@@ -67,6 +67,32 @@ TEST_F(ClientLocksTest, ARetryDoesNotRepeatTheNestedCommitOfACoroutine) {
   EXPECT_EQ(Get("a"), "1");
 }
 
+TEST_F(ClientLocksTest, ACommitChecksNoKeyThatItsCoroutineHasChangedBesideIt) {
+  Database database(store_, clock_, executor_, {.seed = 0});
+  const auto scan = [](Transaction& txn) -> asio::awaitable<absl::Status> {
+    co_return (co_await txn.Scan("a", "d")).status();
+  };
+  const auto write = [](Transaction& txn) -> asio::awaitable<absl::Status> {
+    txn.Put("b", "own");
+    co_return absl::OkStatus();
+  };
+  const auto body = [&](Transaction& txn) -> asio::awaitable<absl::Status> {
+    TKV_CO_RETURN_IF_ERROR((co_await database.Run(scan)).status());
+    TKV_CO_RETURN_IF_ERROR((co_await database.Run(write)).status());
+    TKV_CO_RETURN_IF_ERROR((co_await database.Get("b")).status());
+    txn.Put("result", "");
+    co_await SleepFor(executor_, milliseconds(100));
+    co_return absl::OkStatus();
+  };
+  EXPECT_EQ(Await(database.Run(body)).status(), absl::OkStatus());
+  for (const char* key : {"a", "c"}) {  // The rest of the range is still checked.
+    const auto run = Start(database.Run(body));
+    Put(key, "changed");
+    EXPECT_TRUE(absl::IsFailedPrecondition(Await(run).status())) << key;
+  }
+  executor_.RunFor(seconds(60));  // The background work must end before the database does.
+}
+
 TEST_F(ClientLocksTest, ASerializableCommitChecksTheOtherReadsOfItsCoroutine) {
   Database database(store_, clock_, executor_, {.seed = 0});
   const auto read = [](Transaction& txn) -> asio::awaitable<absl::Status> {

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <deque>
+#include <future>
 
 #include "absl/strings/str_split.h"
 #include "common/base/key_codec.h"
@@ -170,10 +171,20 @@ TEST_P(LibraryCalls, TheDefaultLevelChecksTheLoneReadsOfABody) {
   const auto body = [&](blocking::Transaction& txn) -> absl::Status {
     TKV_ASSIGN_OR_RETURN(const auto seen, blocking::Get(*database_, "a"));
     txn.Put("y", seen.value_or("none"));
-    return ++attempts == 1 ? Write("a", "new") : absl::OkStatus();
+    if (++attempts > 1) return absl::OkStatus();
+    return std::async(std::launch::async, [&] { return Write("a", "new"); }).get();
   };
   EXPECT_EQ(blocking::Run(*database_, body).status(), absl::OkStatus());
   EXPECT_EQ(blocking::Get(*database_, "y").value(), "new");
+}
+
+TEST_P(LibraryCalls, TheDefaultLevelChecksNoKeyThatABodyHasChangedBesideIt) {
+  const auto body = [&](blocking::Transaction& txn) -> absl::Status {
+    TKV_ASSIGN_OR_RETURN(const auto seen, blocking::Get(*database_, "a"));
+    txn.Put("y", "");
+    return Write("a", Concat(seen.value_or(""), "+"));
+  };
+  EXPECT_EQ(blocking::Run(*database_, body).status(), absl::OkStatus());
 }
 
 TEST_P(LibraryCalls, OnlyTheDefaultDeadlineFollowsThatOfTheClient) {

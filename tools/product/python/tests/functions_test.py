@@ -2,11 +2,12 @@
 
 import asyncio
 import contextlib
+import dataclasses
 import functools
 import itertools
 import threading
 import weakref
-from concurrent.futures import Future
+from concurrent.futures import Future, ThreadPoolExecutor
 
 import pytest
 import tinykv_client as tkv
@@ -115,6 +116,11 @@ class Repository:
         yield write(txn or self.txn)
 
 
+@dataclasses.dataclass
+class Report:
+    content: object
+
+
 def half_done(txn):
     steps = (write(txn) for _ in range(2))
     next(steps)
@@ -135,6 +141,9 @@ DELAYS = [
     lambda txn: threading.Thread(target=write, args=(txn,)),
     lambda txn: [1, coroutine(txn)],
     lambda txn: {"steps": generator(txn)},
+    lambda txn: Report(generator(txn)),
+    lambda txn: [Report({"steps": [map(txn.delete, "ab")]})],
+    lambda txn: Report(lambda: write(txn)),
 ]
 
 
@@ -216,6 +225,60 @@ def test_a_task_or_a_thread_that_still_has_the_transaction_is_refused(db, addres
         is_over.set()
 
 
+def test_a_call_in_a_pool_that_still_has_the_transaction_is_refused(db, address):
+    def late(_argument):
+        is_over.wait(60)
+
+    def submit(txn):
+        pool.submit(late, txn)
+
+    def submit_indirectly(txn):
+        pool.map(lambda _: late(Repository(txn)), "a")
+
+    def forget_await(txn):
+        asyncio.get_running_loop().run_in_executor(pool, late, Repository(txn))
+
+    is_over = threading.Event()
+    with ThreadPoolExecutor(2) as pool:
+        try:
+            pool.submit(int).result()
+            # The pool has an idle thread, then starts one, and then has to queue the calls.
+            for delay in (submit, submit, submit, submit_indirectly):
+                pytest.raises(TypeError, db.run, body_with, delay).match("unfinished Future")
+            pytest.raises(TypeError, run_async, address, async_body_with, forget_await)
+            assert db.get("early") is None
+        finally:
+            is_over.set()
+
+
+def test_calls_in_a_pool_that_are_done_or_foreign_are_no_obstacle(db):
+    def hold_the_worker(txn):
+        future = pool.submit(lambda same: (has_callback.wait(60), write(same)), txn)
+        future.add_done_callback(lambda _: is_over.wait(60))
+        has_callback.set()
+        future.result()
+
+    def use_own_pool(txn):
+        with ThreadPoolExecutor() as own:
+            own.submit(write, txn)
+
+    def keep(txn):
+        service.txn = txn
+        pool.submit(is_over.wait, 60)
+        write(txn)
+
+    has_callback, is_over, service = threading.Event(), threading.Event(), Repository()
+    with ThreadPoolExecutor(8) as pool:
+        try:
+            pool.submit(lambda _: is_over.wait(60), service)
+            for body in (hold_the_worker, use_own_pool, keep, lambda t: list(pool.map(write, [t]))):
+                db.delete("late")
+                pool.submit(db.run, body).result()
+                assert db.get("late") == b"1"
+        finally:
+            is_over.set()
+
+
 def test_the_check_runs_no_code_of_a_result(db):
     class Lazy(list):
         def __iter__(self):
@@ -279,6 +342,7 @@ def test_lazy_results_that_do_not_need_the_transaction_are_returned(db, address)
     assert list(db.run(lambda txn: (key for key, _ in txn.scan()))) == [b"a"]
     assert list(db.run(lambda txn: map(int, [txn.get("a")]))) == [1]
     assert db.run(lambda txn: txn).commit_timestamp
+    assert db.run(lambda txn: Report([Repository(txn), txn, txn.scan(), Future()])).content
 
 
 def test_a_forgotten_await_commits_nothing(db, address):

@@ -78,3 +78,58 @@ def test_the_commit_checks_the_other_reads_of_its_function(db, is_nested):
     db.put("source", "old")
     db.run(copy)
     assert db.get("copy") == b"new"
+
+
+def count_with_put(db):
+    db.put("hits", str(int(db.get("hits") or 0) + 1))
+
+
+def count_and_read(db):
+    db.run(tkv.Transaction.add, "hits")
+    db.get("hits")
+
+
+def scan_all(db):
+    db.run(lambda txn: list(txn.scan()))
+
+
+def scan_and_count(db):
+    scan_all(db)
+    count_with_put(db)
+
+
+@pytest.mark.parametrize("commits_itself", [False, True])
+@pytest.mark.parametrize("count", [count_with_put, count_and_read, scan_and_count])
+def test_the_commit_checks_no_key_that_its_function_has_changed(db, count, commits_itself):
+    def body(txn):
+        count(db)
+        txn.put("order", "1")
+        if commits_itself:
+            txn.commit()
+
+    db.run(body)
+    db.run(lambda txn: (db.run(body), txn.put("outer", "1")))
+    assert (db.get("hits"), db.get("order"), db.get("outer")) == (b"2", b"1", b"1")
+
+
+@pytest.mark.parametrize("key", ["a", "hits\0"])
+def test_the_commit_checks_the_keys_around_one_that_its_function_has_changed(db, key):
+    def body(txn):
+        scan_and_count(db)
+        rival(db.put, key, "rival")
+        txn.put("order", "1")
+        txn.commit()
+
+    pytest.raises(RuntimeError, db.run, body).match("that first write stays")
+    assert db.get("order") is None
+
+
+def test_the_commit_checks_no_key_of_a_lease_that_its_function_has_acquired(db):
+    def body(txn):
+        scan_all(db)
+        attempts.append(lease.acquire())
+        txn.put("k", "own")
+
+    attempts, lease = [], db.lease("leader", ttl=600)
+    db.run(body)
+    assert attempts == [True]

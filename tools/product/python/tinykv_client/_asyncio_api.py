@@ -16,7 +16,7 @@ from collections.abc import (
 from datetime import datetime
 from typing import Any, Concatenate
 
-from ._attempts import ATTEMPTS, separate_write
+from ._attempts import ATTEMPTS, repeatable_writes, separate_write
 from ._blocking_api import BaseLease, BufferedWrites, candidate_of
 from ._changes import Changes, Commit
 from ._channels import Tls
@@ -515,7 +515,7 @@ class _AsyncRunner:
         return self._database._connection.cluster()
 
     async def run[T](self, body: Body[T]) -> T:
-        with ATTEMPTS.set(()):
+        with repeatable_writes():
             return await self._database.run_with("snapshot", lambda txn: body(txn._txn))
 
     async def sleep(self, seconds: float) -> None:

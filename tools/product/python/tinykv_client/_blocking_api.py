@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from datetime import datetime
 from typing import Concatenate
 
-from ._attempts import ATTEMPTS, separate_write
+from ._attempts import ATTEMPTS, repeatable_writes, separate_write
 from ._changes import Changes, Commit
 from ._channels import Tls
 from ._cluster import (
@@ -518,7 +518,7 @@ class _BlockingRunner:
         return self._database._connection.cluster()
 
     async def run[T](self, body: Body[T]) -> T:
-        with ATTEMPTS.set(()):
+        with repeatable_writes():
             return self._database.run_with("snapshot", lambda txn: finish(body(txn._txn)))
 
     async def sleep(self, seconds: float) -> None:

@@ -1,8 +1,8 @@
 """Checks that the function of a run() has done its work when the transaction commits.
 
 A decorator or a lambda can hide a function with `async` or `yield`, whose call only returns an
-object that would do the work later. So the checks look at the result, too, and at the tasks and
-threads that the function has started.
+object that would do the work later. So the checks look at the result, too, and at the tasks,
+threads and calls in thread pools that the function has started.
 """
 
 from __future__ import annotations
@@ -15,10 +15,19 @@ import sys
 import threading
 import warnings
 from collections.abc import AsyncIterator, Awaitable, Iterator
-from contextlib import AbstractAsyncContextManager, AbstractContextManager
+from contextlib import AbstractAsyncContextManager, AbstractContextManager, suppress
 from contextvars import Context
 from functools import partial
-from types import CoroutineType, FrameType, FunctionType, GeneratorType, MethodType, ModuleType
+from types import (
+    CodeType,
+    CoroutineType,
+    FrameType,
+    FunctionType,
+    GeneratorType,
+    MethodType,
+    ModuleType,
+    TracebackType,
+)
 from typing import Any
 
 from ._attempts import ATTEMPTS, Attempt, enter, leave
@@ -29,17 +38,20 @@ from ._transaction import Txn
 
 
 _FUTURES = (asyncio.Future, concurrent.futures.Future)
+# Only these count deep inside a result, where a session or its method is usually no work.
+_STEPS = (Awaitable, Iterator, AsyncIterator, partial, FunctionType)
 _DELAYED = (
-    *(Awaitable, Iterator, AsyncIterator, AbstractContextManager, AbstractAsyncContextManager),
-    *(partial, FunctionType, MethodType, threading.Thread, *_FUTURES),
+    *(*_STEPS, AbstractContextManager, AbstractAsyncContextManager),
+    *(MethodType, threading.Thread, *_FUTURES),
 )
 _PLAIN = frozenset([type(None), bool, int, float, bytes, str])
-# These can lead to a transaction that the work never uses. The items of a list are data.
+# These can lead to a transaction that the work never uses.
 _NOT_SEARCHED = (
-    *(type, ModuleType, list, Context, Connection, Reader),
+    *(type, ModuleType, TracebackType, Context, Connection, Reader),
     *(asyncio.AbstractEventLoop, asyncio.Future),
 )
 _SEARCHED_OBJECTS_MAX = 256
+_MONITORING_IDS = (4, 3)  # Python assigns the others to debuggers, profilers and the like.
 
 
 def check_function(function: object) -> None:
@@ -73,7 +85,7 @@ class FunctionCall:
         return self
 
     def __exit__(self, *_exception: object) -> None:
-        self._attempt.reads = None
+        self._attempt.hand_over_reads()
         leave(self._attempt.run)
 
     def check_result(self, result: object, state: Txn) -> None:
@@ -104,6 +116,11 @@ class FunctionCall:
             yield from (one for one in late if _is_unfinished(one, self._txn))
         # Usually nothing has kept the transaction, and the slow search is not needed.
         if sys.getrefcount(self._txn) > self._references:
+            steps = (one for one in _parts_of(result) if issubclass(type(one), _STEPS))
+            yield from (one for one in steps if _refers_to(one, self._txn))
+            calls = self._attempt.in_pools.copy()
+            pending = (one for one in calls if not one.done())
+            yield from (one for one in pending if _refers_to(calls[one], self._txn))
             threads = set(threading.enumerate()).difference(self._threads)
             yield from (one for one in threads if _refers_to(one, self._txn))
             yield from (one for one in self._tasks() if _refers_to(one.get_coro(), self._txn))
@@ -161,13 +178,41 @@ def _is_unfinished(work: Any, txn: object) -> bool:
 
 def _refers_to(work: object, txn: object) -> bool:
     """Searches the variables and arguments of `work`. An iterator over plain data is harmless."""
-    found = [work]
+    return any(one is txn for one in _parts_of(work, list))  # The items of a list are data.
+
+
+def _parts_of(whole: object, *not_searched: type) -> Iterator[object]:
+    """Returns the objects that `whole` refers to, the nearest ones first."""
+    found, skipped = [whole], _NOT_SEARCHED + not_searched
     for one in found:  # The list grows meanwhile.
         is_namespace = type(one) is dict and "__builtins__" in one
-        if is_namespace or issubclass(type(one), _NOT_SEARCHED):
+        if is_namespace or issubclass(type(one), skipped):
             continue
-        referents = gc.get_referents(one)
-        if any(referent is txn for referent in referents):
-            return True
-        found += list(filter(gc.is_tracked, referents))[: _SEARCHED_OBJECTS_MAX - len(found)]
-    return False
+        referents = list(filter(gc.is_tracked, gc.get_referents(one)))
+        yield from referents
+        found += referents[: _SEARCHED_OBJECTS_MAX - len(found)]
+
+
+def _note_submit(_code: CodeType, _offset: int, future: concurrent.futures.Future[object]) -> None:
+    for attempt in ATTEMPTS.get():
+        variables = sys._getframe(1).f_locals
+        attempt.in_pools[future] = tuple(map(variables.get, ("fn", "args", "kwargs")))
+        future.add_done_callback(attempt.in_pools.pop)
+
+
+def _watch_thread_pools() -> None:
+    """Lets Python call _note_submit() when ThreadPoolExecutor.submit() returns, and nowhere else.
+
+    A later search would not do. A pool does not know who has submitted a call, and while it passes
+    one to an idle thread, neither its queue nor that thread has it.
+    """
+    monitoring, event = sys.monitoring, sys.monitoring.events.PY_RETURN
+    submit = inspect.unwrap(concurrent.futures.ThreadPoolExecutor.submit)
+    if tool := next((one for one in _MONITORING_IDS if monitoring.get_tool(one) is None), None):
+        monitoring.use_tool_id(tool, "tinykv_client")
+        monitoring.register_callback(tool, event, _note_submit)
+        monitoring.set_local_events(tool, submit.__code__, event)
+
+
+with suppress(RuntimeError):  # After the end of the main thread, there can be no pools.
+    _watch_thread_pools()

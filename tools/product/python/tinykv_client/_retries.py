@@ -61,7 +61,8 @@ class Retries:
         return txn
 
     def attempt_of(self, txn: Txn) -> Attempt:
-        return Attempt(self._run, txn.reads if txn.is_serializable else None)
+        txn.attempt = Attempt(self._run, txn.reads if txn.is_serializable else None)
+        return txn.attempt
 
     def end(self) -> None:
         """run() calls this when it ends. It may be called again."""

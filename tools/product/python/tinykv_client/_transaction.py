@@ -11,7 +11,7 @@ from functools import partial
 from itertools import count, islice
 
 from . import _messages as pb
-from ._attempts import ATTEMPTS, note_reads, separate_write
+from ._attempts import ATTEMPTS, Attempt, note_reads, separate_write
 from ._batches import Keys, call_for, split
 from ._cluster import Cluster, Isolation, checked_isolation, checked_seconds
 from ._commit import Committer, Writes
@@ -61,6 +61,7 @@ class Txn(Reader):
         self.began = began
         self.commit_began: float | None = None
         self.nested_in = ATTEMPTS.get()  # The functions of these attempts have begun it.
+        self.attempt: Attempt | None = None  # run() has begun it for this one.
         self._conflict: ConflictError | None = None  # The commit will raise this.
         self._values: dict[bytes, bytes | None] = {}
         self._sorted_keys: list[bytes] = []  # has the oldest keys of _values
@@ -237,6 +238,8 @@ class Txn(Reader):
             job = self.cluster.job(self.runtime)
         finally:
             self.has_ended = True
+        if self.attempt is not None:  # The function may commit before it returns.
+            self.attempt.hand_over_reads()
         if not self._values:
             note_reads(self.nested_in, self.reads)
         if not self._values and not self._locked and not self.unawaited:
@@ -250,7 +253,7 @@ class Txn(Reader):
                 raise TypeError(f"{text}, so nothing is committed")
             if self._conflict is not None:
                 raise self._conflict
-            with separate_write(self.nested_in if self._values else ()):
+            with separate_write(self.nested_in if self._values else (), self._values):
                 # From here on, a rollback of single keys could destroy a part of a commit.
                 self._to_release = set()
                 keys = sorted(self.keys())
