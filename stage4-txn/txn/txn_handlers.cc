@@ -239,6 +239,9 @@ asio::awaitable<absl::StatusOr<DetailedPrewrite>> TxnHandlers::KvPrewriteInDetai
     const auto nothing = [](const MvccReader&) -> absl::StatusOr<WriteSet> { return WriteSet(); };
     TKV_CO_RETURN_IF_ERROR(co_await command.Run(std::vector<std::string>(), nothing));
   }
+  // A conflict needs no confirmation, because a later leader has the same record.
+  if (std::ranges::any_of(response.errors(), &kvrpcpb::KeyError::has_conflict))
+    is_unconfirmed = false;
   if (is_unconfirmed) TKV_CO_RETURN_IF_ERROR((co_await collected_.Reader(leader)).status());
   DetailedPrewrite result = prewriter.Finish(std::move(response));
   if (!result.refusals.empty() && (result.refusals[0].reason == KeyRefusal::Reason::kLocked ||

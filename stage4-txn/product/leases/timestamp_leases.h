@@ -25,7 +25,7 @@
 //   - A snapshot, the check of a serializable transaction, a commit and a pessimistic lock have
 //     their own timestamp there. Nothing that they write changes what an older snapshot sees.
 //   - A prewrite has kTentativeRead, which any horizon covers, and follows rule 2. Raft refuses its
-//     write if another store has led since. If it writes nothing, it reads again without a lease.
+//     write if another store has led since. Without a write or a conflict, it waits for a round.
 //   - All other requests have 0. They wait for a round of heartbeats, and follow rule 2.
 //
 // Thread-safety: safe.
