@@ -95,15 +95,6 @@ endif()
 
 include(${CMAKE_CURRENT_LIST_DIR}/build_time.cmake)
 
-# Solutions of students and users of the library may include headers that have moved. So each old path gets a file that
-# includes the new one.
-file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/moved_headers.txt moves)
-foreach(move ${moves})
-  string(REGEX MATCH "(.+) (.+)" move "${move}")
-  file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/moved/${CMAKE_MATCH_1} CONTENT "#include \"${CMAKE_MATCH_2}\"\n")
-endforeach()
-target_include_directories(tinykv_flags INTERFACE ${PROJECT_BINARY_DIR}/moved)
-
 # Tests find their data through this file; see graders/process/source_path_test_util.h.
 file(WRITE ${PROJECT_BINARY_DIR}/source-root.txt "${PROJECT_SOURCE_DIR}\n")
 

@@ -117,9 +117,6 @@ void AnswerWatch::SeeStore(const Exchange& exchange, std::string_view name) {
   } else if (name == "KvPrewrite") {
     const uint64_t commit = is_tikv ? Parsed<lockpb::PrewriteResponse>(bytes).one_pc_commit_ts()
                                     : Parsed<kvrpcpb::PrewriteResponse>(bytes).commit_version();
-    if (!is_tikv && Parsed<kvrpcpb::PrewriteResponse>(bytes).spare_timestamp() != 0) {
-      Found(AnswerName(exchange), " has a spare timestamp");
-    }
     if (commit == 0) return;
     // Both protocols have the start timestamp in the same field.
     NoteEnd(exchange, Parsed<tikvpb::PrewriteRequest>(exchange.request).start_version(), commit);
