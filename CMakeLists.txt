@@ -10,7 +10,7 @@ if(NOT PROJECT_IS_TOP_LEVEL)
   add_subdirectory(proto)
   add_subdirectory(common)
   if(TINYKV_PRODUCT)
-    include(common/cmake/product/install.cmake)
+    include(tools/packaging/cmake/install.cmake)
   endif()
   return()
 endif()
@@ -37,7 +37,7 @@ endif()
 if(TINYKV_WITH_GRPC)
   add_subdirectory(stage3-multiraft)  # many regions: splits, membership changes, leader transfers
   add_subdirectory(stage4-txn)        # transactions
-  add_subdirectory(tools/ctl)         # the program tinykv-ctl
+  add_subdirectory(clients/ctl)         # the program tinykv-ctl
 endif()
 if(BUILD_TESTING)
   add_subdirectory(graders)           # simulation, checkers, tasks
@@ -49,10 +49,10 @@ if(BUILD_TESTING AND TINYKV_WITH_GRPC AND NOT TINYKV_SANITIZE)
   add_subdirectory(tools/tinykv/soak/load_generator)
 endif()
 if(BUILD_TESTING AND TINYKV_PRODUCT AND TINYKV_WITH_GRPC)
-  add_subdirectory(tools/product)     # benchmarks and fuzzers
+  add_subdirectory(teaching)     # benchmarks and fuzzers
 endif()
 
 if(TINYKV_PRODUCT AND TINYKV_WITH_GRPC AND NOT TINYKV_SANITIZE)
-  include(common/cmake/product/install.cmake)
+  include(tools/packaging/cmake/install.cmake)
 endif()
 tinykv_finish_targets()

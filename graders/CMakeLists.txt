@@ -1,4 +1,4 @@
-# Only tests, graders, tools/tinykv/soak and tools/product use the code in this folder.
+# Only tests, graders, tools/tinykv/soak and teaching use the code in this folder.
 
 # With a sanitizer, the tasks would take a quarter of all compile time. So these targets are
 # compiled only when `./tinykv grade --preset asan` needs them.

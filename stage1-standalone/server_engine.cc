@@ -13,7 +13,7 @@
 #include "common/env/file_system.h"
 
 #ifdef TINYKV_PRODUCT
-#include "lsm/product/tiered_planner.h"
+#include "database/compaction/tiered_planner.h"
 #endif
 
 namespace tinykv {

@@ -25,6 +25,9 @@ if sys.version_info < NEEDED:
     installer = os.path.join(os.path.dirname(sys.argv[0]), "toolchain.sh")
     sys.exit(TOO_OLD.format(sys.version.split()[0], shlex.quote(installer)))
 
+# The commands that hand-outs lack are in packages below the root, such as teaching.
+sys.path.insert(1, os.path.dirname(sys.path[0]))
+
 from tinykv import prefixes  # noqa: E402 (the version must be checked first)
 from tinykv.cli import main  # noqa: E402
 

@@ -110,7 +110,7 @@ jobs:
       - uses: actions/checkout@v5
       - run: sh tools/toolchain.sh && echo ~/tinykv-toolchain/bin >>"$GITHUB_PATH"
       - run: |
-          git apply graders/self/V05.patch graders/self/V06.patch
+          git apply teaching/second-solutions/V05.patch teaching/second-solutions/V06.patch
           ./tinykv grade --seeds 5000 --seed-base $((GITHUB_RUN_NUMBER * 1000000 + 1))
 
   product-on-second-solutions:
@@ -135,7 +135,7 @@ jobs:
       - run: |
           ./tinykv setup
           cmake --preset release && cmake --build build/release --target tinykv-dev tinykv-ctl
-      - run: TINYKV_EACH_GRPCIO=1 python3 -m unittest product.python.tests.test_package -k with_older_libraries
+      - run: TINYKV_EACH_GRPCIO=1 python3 -m unittest clients.python.tests.test_package -k with_older_libraries
         working-directory: tools
 
   released-python-tests:
@@ -150,7 +150,7 @@ jobs:
       - run: |
           ./tinykv setup
           cmake --preset release && cmake --build build/release --target tinykv-dev tinykv-ctl stage4-server tinyscheduler-server
-      - run: TINYKV_OLD_TESTS=1 python3 -m unittest product.release_tests.test_python_tests
+      - run: TINYKV_OLD_TESTS=1 python3 -m unittest tests.releases.test_python_tests
         working-directory: tools
 
   bench:
@@ -182,7 +182,7 @@ jobs:
           # The old release was written for the system's compiler.
           (cd "$RUNNER_TEMP/old" && CXX=/usr/bin/g++ cmake --preset release && cmake --build build/release --target $PROGRAMS)
           cmake --preset release && cmake --build build/release --target $PROGRAMS product_regions_test simulation_test
-      - run: TINYKV_OLD_PROGRAMS="$RUNNER_TEMP/old/build/release/bin" python3 -m unittest product.cluster_tests.test_upgrade
+      - run: TINYKV_OLD_PROGRAMS="$RUNNER_TEMP/old/build/release/bin" python3 -m unittest tests.cluster.test_upgrade
         working-directory: tools
       - run: |
           export TINYKV_FIRST_SEED=$((GITHUB_RUN_NUMBER * 1000 + 1)) TINYKV_TEST_SEEDS=$((GITHUB_RUN_NUMBER * 1000 + 1000))

@@ -44,7 +44,7 @@ jobs:
               tinykv down'
           done
       - name: Make the wheel
-        run: python3 -m pip wheel --no-deps --wheel-dir "$RUNNER_TEMP/wheel" ./tools/product/python
+        run: python3 -m pip wheel --no-deps --wheel-dir "$RUNNER_TEMP/wheel" ./clients/python
       - name: Attach them
         env:
           GH_TOKEN: ${{ github.token }}

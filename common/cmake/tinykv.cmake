@@ -87,7 +87,7 @@ add_link_options(${TINYKV_SANITIZE_FLAGS})
 
 # The presets for fuzzers set TINYKV_FUZZ. libFuzzer then sees which branches an input has taken. For speed, it does not
 # see the operands of comparisons, and AddressSanitizer does not look for uses of a stack frame after its return.
-option(TINYKV_FUZZ "build the fuzzers of tools/product/fuzz; needs clang" OFF)
+option(TINYKV_FUZZ "build the fuzzers of tests/fuzz; needs clang" OFF)
 if(TINYKV_FUZZ)
   target_compile_options(tinykv_flags INTERFACE -fsanitize-coverage=inline-8bit-counters,pc-table
     $<$<BOOL:${TINYKV_SANITIZE}>:-fsanitize-address-use-after-return=never>)

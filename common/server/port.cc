@@ -26,7 +26,7 @@
 #include "common/server/server.h"
 #include "common/transport/wire_bytes.h"
 #ifdef TINYKV_PRODUCT
-#include "common/server/product/unknown_calls.h"
+#include "common/server/unknown_calls.h"
 #endif
 
 namespace tinykv {

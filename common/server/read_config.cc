@@ -14,7 +14,7 @@
 #include "common/base/version.h"
 #include "common/config/original_flags.h"
 #ifdef TINYKV_PRODUCT
-#include "common/server/product/process_usage.h"
+#include "common/server/process_usage.h"
 #endif
 
 namespace tinykv {

@@ -20,7 +20,7 @@
 #include "common/transport/wire_bytes.h"
 #include "proto/kvrpcpb.pb.h"
 #ifdef TINYKV_PRODUCT
-#include "common/server/product/gzip.h"
+#include "common/server/gzip.h"
 #endif
 
 namespace tinykv {

@@ -24,7 +24,7 @@
 #include "common/server/tinykv_service.h"
 #include "common/transport/store_identity.h"
 #ifdef TINYKV_PRODUCT
-#include "common/server/product/batch_calls.h"
+#include "common/server/batch_calls.h"
 #endif
 
 namespace tinykv {

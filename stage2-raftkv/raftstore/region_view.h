@@ -9,7 +9,7 @@
 //
 // A lease is only as good as the clocks. So a server that does not trust them also gives the view a
 // *horizon*: the highest timestamp at which a transaction may read under the lease. All other reads
-// ask a majority. stage4-txn/product/leases/timestamp_leases.h explains why this needs no clock.
+// ask a majority. database/txn/leases/timestamp_leases.h explains why this needs no clock.
 //
 // Thread-safety: safe.
 #pragma once

@@ -17,7 +17,7 @@
 #include "common/server/server.h"
 #include "stage2-raftkv/server/store_server.h"
 #include "stage3-multiraft/raftstore/reporter.h"
-#include "stage3-multiraft/server/care.h"
+#include "stage3-multiraft/server/hooks.h"
 #include "stage3-multiraft/server/members_file.h"
 #include "stage3-multiraft/server/region_changes.h"
 

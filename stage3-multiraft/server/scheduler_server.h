@@ -19,10 +19,10 @@
 #include "common/server/server.h"
 #include "common/server/server_main.h"
 #include "stage2-raftkv/server/store_server.h"
-#include "stage3-multiraft/extras/dashboard/dashboard.h"
+#include "stage3-multiraft/dashboard/dashboard.h"
 #include "stage3-multiraft/scheduler/service/scheduler.h"
 #include "stage3-multiraft/server/call_runner.h"
-#include "stage3-multiraft/server/care.h"
+#include "stage3-multiraft/server/hooks.h"
 #include "stage3-multiraft/server/region_changes.h"
 
 namespace tinykv {

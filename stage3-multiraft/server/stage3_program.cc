@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "database/tikv/raw_calls.h"
 #include "stage3-multiraft/extras/raw/expiry_sweeper.h"
 #include "stage3-multiraft/extras/raw/raw_commands.h"
-#include "stage3-multiraft/extras/tikv/raw_calls.h"
 #include "stage3-multiraft/server/region_server.h"
 
 namespace tinykv {

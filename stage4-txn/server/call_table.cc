@@ -4,18 +4,18 @@
 #include <string>
 #include <utility>
 
-#include "stage3-multiraft/extras/tikv/tikv_service.h"
-#include "stage4-txn/extras/tikv/tikv_locks.h"
-#include "stage4-txn/extras/tikv/tikv_reads.h"
-#include "stage4-txn/extras/tikv/tikv_writes.h"
+#include "database/tikv/tikv_locks.h"
+#include "database/tikv/tikv_reads.h"
+#include "database/tikv/tikv_service.h"
+#include "database/tikv/tikv_writes.h"
 #include "stage4-txn/server/set_once.h"
 
 #ifdef TINYKV_PRODUCT
-#include "stage4-txn/product/async/async_commits.h"
-#include "stage4-txn/product/locks/pessimistic_locks.h"
-#include "stage4-txn/product/scale/large_data.h"
-#include "stage4-txn/product/scale/packed_pairs.h"
-#include "stage4-txn/product/serializable/serializable_calls.h"
+#include "database/txn/async_commit/async_commits.h"
+#include "database/txn/large_data/large_data.h"
+#include "database/txn/large_data/packed_pairs.h"
+#include "database/txn/locks/pessimistic_locks.h"
+#include "database/txn/serializable/serializable_calls.h"
 #endif
 
 namespace tinykv::txn {

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "common/env/executor.h"
+#include "database/tikv/lock_messages.h"
 #include "stage4-txn/coprocessor/coprocessor.h"
-#include "stage4-txn/extras/tikv/lock_messages.h"
 #include "stage4-txn/server/raw_access.h"
 #include "stage4-txn/server/store_parts.h"
 #include "stage4-txn/server/verified_calls.h"

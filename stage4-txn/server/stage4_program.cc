@@ -11,6 +11,7 @@
 #include "common/client/txn/database.h"
 #include "common/client/txn/grpc_cluster.h"
 #include "common/client/txn/timestamp_client.h"
+#include "database/server/storage_chain.h"
 #include "stage3-multiraft/server/region_server.h"
 #include "stage3-multiraft/server/scheduler_server.h"
 #include "stage4-txn/coprocessor/coprocessor.h"
@@ -18,16 +19,15 @@
 #include "stage4-txn/server/garbage_collector.h"
 #include "stage4-txn/server/raw_access.h"
 #include "stage4-txn/server/split_key.h"
-#include "stage4-txn/server/storage_chain.h"
 #include "stage4-txn/server/verified_calls.h"
 #include "stage4-txn/txn/txn_handlers.h"
 
 #ifdef TINYKV_PRODUCT
-#include "stage3-multiraft/product/upgrades/format_level.h"
-#include "stage4-txn/product/async/async_commits.h"
-#include "stage4-txn/product/locks/store_locks.h"
-#include "stage4-txn/product/scale/large_data.h"
-#include "stage4-txn/product/serializable/serializable_calls.h"
+#include "database/txn/async_commit/async_commits.h"
+#include "database/txn/large_data/large_data.h"
+#include "database/txn/locks/store_locks.h"
+#include "database/txn/serializable/serializable_calls.h"
+#include "database/upgrades/format_level.h"
 #endif
 
 namespace tinykv {

@@ -1,4 +1,4 @@
-"""Contains the code of ./tinykv that hand-outs have. The other commands are in tools/product.
+"""Contains the code of ./tinykv that hand-outs have. The other commands are in teaching.
 
 cli.py names the module of each command. Most commands have a module or a package of their own
 name, in which command.py has the flags. These are the exceptions:

@@ -1,6 +1,6 @@
-"""Reads and writes files of planted bugs, such as graders/mutants/2a.bugs.
+"""Reads and writes files of planted bugs, such as teaching/planted-bugs/2a.bugs.
 
-A bug is a head and some replacements of text, and so is a right variant. graders/mutants/README.md
+A bug is a head and some replacements of text, and so is a right variant. teaching/planted-bugs/README.md
 explains the format.
 """
 

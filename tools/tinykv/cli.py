@@ -51,9 +51,9 @@ COMMANDS = {
         ),
         "down": Command("tinykv.cluster.down", "stop the servers; their data is kept"),
         "package": Command(
-            "product.package.debs", "make Debian packages and an archive of the programs"
+            "tools.packaging.package.debs", "make Debian packages and an archive of the programs"
         ),
-        "configure": Command("product.configure.command", "write the files for several machines"),
+        "configure": Command("tools.packaging.configure.command", "write the files for several machines"),
         "dev": Command(
             "tinykv.cluster.dev", "run a whole cluster in one process and in memory, for tests"
         ),
@@ -68,14 +68,14 @@ COMMANDS = {
         "play": Command(
             "tinykv.play.command",
             "steer your Raft code in a browser, message by message",
-            in_checkout="product.play_site.playground",
+            in_checkout="teaching.play_site.playground",
         ),
         "debug": Command("tinykv.grade.debug", "start gdb on the last failure of a grading"),
         "restore": Command("tinykv.restore", "open one hole again, and keep a copy of your code"),
         "checkoff": Command(
             "tinykv.checkoff.command",
             "plant a bug in a solution, to find on paper",
-            in_checkout="product.grade_class.checkoff",
+            in_checkout="teaching.grade_class.checkoff",
         ),
         "cost": Command(
             "tinykv.cost.command", "measure what a correct solution costs, and show its rung"
@@ -91,25 +91,25 @@ COMMANDS = {
             "tinykv.test", "build, run the tests and graders; ends with 'N passed, N failed'"
         ),
         "lint": Command(
-            "tinykv.lint.command",
+            "tests.lint.command",
             "check the formatting, the house rules and clang-tidy",
-            in_checkout="product.new_files",
+            in_checkout="tests.lint.new_files",
         ),
-        "bench": Command("product.bench.command", "measure TinyKV next to a baseline"),
+        "bench": Command("benchmarks.command", "measure TinyKV next to a baseline"),
         "soak": Command(
             "tinykv.soak.command",
             "inject faults into a loaded cluster, and check every answer",
-            in_checkout="product.large_soak.command",
+            in_checkout="tests.large_soak.command",
         ),
         "clients": Command(
-            "product.clients.command", "test a cluster with client libraries, under faults"
+            "tests.clients.command", "test a cluster with client libraries, under faults"
         ),
         "check-history": Command(
             "tinykv.history", "check what clients have seen with adya and Porcupine"
         ),
-        "fuzz": Command("product.fuzz.command", "search for invalid inputs that crash TinyKV"),
+        "fuzz": Command("tests.fuzz.command", "search for invalid inputs that crash TinyKV"),
         "check-manual": Command(
-            "product.check_manual.command", "run the commands of the manual on clean systems"
+            "tests.manual.command", "run the commands of the manual on clean systems"
         ),
     },
     "Prepare the machine": {
@@ -119,17 +119,17 @@ COMMANDS = {
     },
     "Take or teach the course": {
         "start": Command(
-            "product.handout.start", "create a folder with the exercises, ready to work in"
+            "teaching.handout.start", "create a folder with the exercises, ready to work in"
         ),
-        "solution": Command("product.handout.show_solution", "print our solution of one hole"),
+        "solution": Command("teaching.handout.show_solution", "print our solution of one hole"),
         "handout": Command(
-            "product.handout.command", "generate the tree that students get, or check it"
+            "teaching.handout.command", "generate the tree that students get, or check it"
         ),
-        "grade-class": Command("product.grade_class.command", "grade all submissions of a class"),
-        "sandbox": Command("product.sandboxed", "run a command on a student's tree, in a sandbox"),
-        "exam": Command("product.exam.command", "write a midterm or a final exam, with its key"),
-        "book": Command("product.book.command", "build the book as a site that needs no network"),
-        "mutants": Command("product.mutants.command", "test the graders with planted bugs"),
+        "grade-class": Command("teaching.grade_class.command", "grade all submissions of a class"),
+        "sandbox": Command("teaching.sandboxed", "run a command on a student's tree, in a sandbox"),
+        "exam": Command("teaching.exam.command", "write a midterm or a final exam, with its key"),
+        "book": Command("teaching.book.command", "build the book as a site that needs no network"),
+        "mutants": Command("teaching.mutants.command", "test the graders with planted bugs"),
     },
     "Grade in CI": {
         "kit": Command("tinykv.classroom.kit", "compile the given code once, for autograde"),
@@ -226,7 +226,7 @@ def commands(workspace: Workspace) -> dict[str, dict[str, Command]]:
     hidden = set(REFERENCE_ONLY if workspace.is_handout else HANDOUT_ONLY)
     for group in COMMANDS.values():
         files = {name: f"{one.module.replace('.', '/')}.py" for name, one in group.items()}
-        hidden |= {name for name in group if not (Path(__file__).parents[1] / files[name]).exists()}
+        hidden |= {name for name in group if not any((Path(__file__).parents[n] / files[name]).exists() for n in (1, 2))}
     shown = {
         title: {name: command for name, command in group.items() if name not in hidden}
         for title, group in COMMANDS.items()

@@ -1,7 +1,7 @@
 """Handles the flag --solution, which builds the product with other code in place of the holes.
 
 A solution is named by a text: the absolute path of a hand-out or a patch, or names from
-graders/self such as V05+V06. The empty text stands for the code of the checkout itself.
+teaching/second-solutions such as V05+V06. The empty text stands for the code of the checkout itself.
 
 A hand-out or a patch may be a stranger's code. A command then runs itself again in a sandbox,
 without --solution, in the copy of the checkout that has this code.
@@ -24,7 +24,7 @@ from .console import UsageError, did_you_mean
 from .flags import Parser
 from .workspace import Workspace, shown
 
-SECOND_SOLUTIONS = "graders/self"
+SECOND_SOLUTIONS = "teaching/second-solutions"
 LAST_STAGE = 4
 
 
@@ -109,7 +109,7 @@ def prepared(workspace: Workspace, solution: str | None, stage: int = LAST_STAGE
     """
     if not solution:
         return workspace
-    from product import solution_tree  # Hand-outs lack this module.
+    from teaching import solution_tree  # Hand-outs lack this module.
 
     tree = tree_of(workspace, solution)
     solution_tree.write(workspace, solution, stage, tree)
@@ -138,6 +138,6 @@ def run_in_sandbox(
     """Runs a command in the root of the solution's tree, in a sandbox. Errors: Failure."""
     with contextlib.redirect_stdout(sys.stderr):  # The command may print JSON.
         tree = prepared(workspace, solution, stage)
-    from product import sandboxed  # Hand-outs lack this module.
+    from teaching import sandboxed  # Hand-outs lack this module.
 
     return sandboxed.run(workspace, tree.root, words, stdout=stdout)

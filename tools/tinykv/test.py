@@ -37,7 +37,7 @@ SLOW = "slow"  # This is also the label of the slow test programs; see tinykv_te
 # Programs with these labels use neither real time nor servers, so they can run at a low priority.
 SIMULATED = {"simulation", "sim", "check", "fuzz"}
 # These Python tests mostly wait for real clusters, so they run beside the others.
-WAITING = ("product.cluster_tests.", "product.release_tests.")
+WAITING = ("tests.cluster.", "tests.releases.")
 # Only the nightly run tests the benchmarks: the programs with this label, and this Python package.
 BENCH = "bench"
 
@@ -144,8 +144,8 @@ def run_slow_checks(workspace: Workspace, total: Tally) -> None:
         if SLOW in programs_by_label(workspace, "release"):
             total.add(run_programs(workspace, "release", [SLOW]))
         return
-    from product import build_budget
-    from product.handout import walk  # Hand-outs lack these modules.
+    from tests import build_budget
+    from teaching.handout import walk  # Hand-outs lack these modules.
 
     with timed(STAGE, "the walk through the course"):
         total.add(walk.run(workspace, Course()))
@@ -320,7 +320,7 @@ def run_lint(workspace: Workspace) -> Tally:
     """Runs the quick checks of lint. Hand-outs of early stages lack them."""
     if not (Path(__file__).parent / "lint").is_dir():
         return Tally()
-    from .lint.checks import quick_checks, run_checks
+    from tests.lint.checks import quick_checks, run_checks
 
     return run_checks(quick_checks(workspace))
 

@@ -11,7 +11,7 @@
 #include "common/client/txn/timed_operation.h"
 
 #ifdef TINYKV_PRODUCT
-#include "common/client/product/serializable_commit.h"
+#include "database/client/serializable_commit.h"
 #endif
 
 namespace tinykv {

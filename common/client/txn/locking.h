@@ -1,7 +1,7 @@
 // ClientLocking is what the product adds to the transactions of the course: pessimistic locks,
 // async commit, serializable transactions, and reads that pass the locks of running transactions.
 //
-// common/client/product/ implements these interfaces. Hand-outs lack that folder, and no exercise
+// database/client/ implements these interfaces. Hand-outs lack that folder, and no exercise
 // needs them.
 #pragma once
 

@@ -7,7 +7,7 @@
 #include "common/client/txn/txn_status.h"
 
 #ifdef TINYKV_PRODUCT
-#include "common/client/product/serializable_commit.h"
+#include "database/client/serializable_commit.h"
 #endif
 
 namespace asio::detail {

@@ -49,7 +49,7 @@ struct Records {
   std::string roster = {};  // see SchedulerCare
   // Stores that do not support this level cannot register. SchedulerCare sets it from `roster`.
   uint32_t format_level = 0;
-  // Only product/ranges/ adds to these two.
+  // Only database/history/ adds to these two.
   std::map<std::string, NamedHold> named_holds = {};
   std::string deleted_ranges = {};
 };

@@ -1,5 +1,5 @@
 // AsyncExtension is what TxnHandlers needs for async commit. Only the product implements it, and
-// stage4-txn/product/async/async_commits.h has the invariants. Without one, no async lock exists.
+// database/txn/async_commit/async_commits.h has the invariants. Without one, no async lock exists.
 //
 // Thread-safety: safe.
 #pragma once

@@ -1,6 +1,6 @@
 // LeaderWrites is a storage that knows which write records a leader has written in its term. So a
 // change stream need not read its whole range, and the product saves the seeks of prewrites and the
-// searches of the garbage collection (product/scale/).
+// searches of the garbage collection (database/txn/large_data/).
 //
 // A region gets a timestamp `since` in each term. All its records above `since` have passed through
 // here before a reader could see them:
@@ -9,7 +9,7 @@
 //      restart begins a new term, and only a follower installs a snapshot.
 //   2. A split or a merge gives other keys only to a new region, for which nothing is known.
 //   3. A restore is the exception, because it ingests its tables. It is a break in the history
-//      (product/ranges/history_guard.h), which each caller must allow for.
+//      (database/history/history_guard.h), which each caller must allow for.
 //
 // This assumes that timestamps do not go back, and that no record is far in the future. Stores
 // refuse such timestamps, but those of the release 30b629e did not.

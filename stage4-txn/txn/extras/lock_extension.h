@@ -1,5 +1,5 @@
 // LockExtension is what TxnHandlers needs for pessimistic locks. Only the product implements it
-// (stage4-txn/product/locks/). Without one, no such lock exists, and locks have no optional fields.
+// (database/txn/locks/). Without one, no such lock exists, and locks have no optional fields.
 //
 // Thread-safety: safe.
 #pragma once

@@ -24,7 +24,7 @@ from ..grade.result import TaskResult
 from ..text import read_text
 from ..workspace import Workspace
 
-TABLE = "graders/classroom/faults.toml"  # The reference has it in graders/handout/.
+TABLE = "graders/classroom/faults.toml"  # The reference has it in teaching/handout/files/.
 SECRET = "build/fault-secret.txt"  # Only a kit has this file.
 EXTRA_SECONDS = 5
 

@@ -172,7 +172,7 @@ def needs_raw_port(workspace: Workspace, options: Options) -> bool:
     is_set = isinstance(table, dict) and "raw_port_offset" in table
     if is_set or configured.get("tikv_protocol") is False:
         return False
-    is_product = bool(installed.ROOT) or (workspace.root / "stage4-txn/product/raw").is_dir()
+    is_product = bool(installed.ROOT) or (workspace.root / "database/raw").is_dir()
     return options.stage == 4 and is_product
 
 

@@ -143,7 +143,7 @@ def closest(word: str, known: Sequence[str]) -> str | None:
 MANIFEST = "graders/*/points.toml"
 # The manifest lacks the tasks with this prefix. They belong to ./tinykv cost, and give no points.
 COST_PREFIX = "cost-"
-TRACK_EXERCISES = "graders/handout/engine.toml"
+TRACK_EXERCISES = "teaching/handout/files/engine.toml"
 
 # These pages of the book have a heading for each exercise of the open level.
 OPEN_PAGES = ("stage*/open.md", "stage4/latches.md")

@@ -1,0 +1,148 @@
+"""Finds and starts the other databases. Each syncs a commit on a majority before it answers."""
+
+from __future__ import annotations
+
+import shutil
+import socket
+from contextlib import ExitStack
+from dataclasses import dataclass
+from pathlib import Path
+
+from tinykv.console import Failure
+from tinykv.process import output_of, version_of
+
+from tests.harness import NODES, Cluster, Server, free_addresses, pids_of
+from .. import etcd, postgres
+from .job import ETCD, MONGODB, POSTGRES
+
+PROGRAMS = {POSTGRES: "postgres", MONGODB: "mongod", ETCD: "etcd"}
+VERSIONS_MIN = {POSTGRES: 14, MONGODB: 7, ETCD: 3}
+PACKAGES = {POSTGRES: "postgresql", MONGODB: "mongodb", ETCD: "etcd"}
+
+# These follow the manual's chapters "Server Configuration" and "WAL Configuration". The data fits
+# into the buffers, and a run causes no checkpoint.
+POSTGRES_SETTINGS = {
+    "fsync": "on",
+    "synchronous_commit": "on",
+    "shared_buffers": "1GB",
+    "max_wal_size": "8GB",
+    "checkpoint_timeout": "30min",
+    "wal_keep_size": "1GB",
+    # Each statement is planned once, and uses the index.
+    "plan_cache_mode": "force_generic_plan",
+    "random_page_cost": "1.1",
+    "enable_seqscan": "off",
+    "enable_bitmapscan": "off",
+    "jit": "off",
+    "unix_socket_directories": "",
+    # By default, SERIALIZABLE soon treats the reads of some rows as reads of their whole page or
+    # table, which causes needless conflicts. Other levels take no such locks.
+    "max_pred_locks_per_page": "64",
+    "max_pred_locks_per_relation": "256",
+    "max_pred_locks_per_transaction": "128",
+}
+SPARE_CONNECTIONS = 100  # A standby needs at least as many as initdb has chosen.
+
+# The production notes ask for a smaller cache if servers share a machine. Diagnostics, the log of
+# slow operations and compression would only cost processor time.
+MONGODB_FLAGS = (
+    "--replSet=bench",
+    "--wiredTigerCacheSizeGB=1",
+    "--oplogSize=2048",
+    "--networkMessageCompressors=disabled",
+    "--setParameter=diagnosticDataCollectionEnabled=false",
+    "--slowms=60000",
+    "--quiet",
+    "--nounixsocket",
+)
+# The manual's page on TCMalloc recommends this.
+PROCESSOR_CACHES = {"GLIBC_TUNABLES": "glibc.pthread.rseq=0"}
+
+
+@dataclass(frozen=True)
+class Servers:
+    """The running servers of a system. The first address is that of the leader."""
+
+    addresses: list[str]
+    pids: list[int]
+    cluster: Cluster | None = None  # is set if the servers are ours
+
+
+def find(name: str) -> Path:
+    """Returns the server of a peer, preferably from $PATH. Errors: Failure with the remedy."""
+    found: str | Path | None = shutil.which(PROGRAMS[name])
+    if found is None and name == ETCD:
+        return etcd.install()
+    if found is None and name == POSTGRES and (folders := postgres.installed(postgres.PROGRAMS)):
+        found = folders[-1] / PROGRAMS[name]
+    if found is None or version_of(found, "--version") < (VERSIONS_MIN[name],):
+        raise Failure(
+            f"PATH has no {PROGRAMS[name]} of version {VERSIONS_MIN[name]} or later; install it, "
+            f"for example conda-forge's package {PACKAGES[name]}"
+        )
+    return Path(found).resolve()
+
+
+def start(name: str, program: Path, folder: Path, stack: ExitStack, clients: int) -> Servers:
+    """Starts three servers of a peer in `folder`. `stack` ends them."""
+    if name == POSTGRES:
+        return start_postgres(program, folder, stack, clients, NODES)
+    return (start_mongodb if name == MONGODB else start_etcd)(program, folder, stack)
+
+
+def start_postgres(
+    program: Path, folder: Path, stack: ExitStack, clients: int, count: int
+) -> Servers:
+    """Starts a primary and `count` - 1 standbys."""
+    addresses = free_addresses(count)
+    folders = [folder / f"postgres-{number}" for number in range(1, count + 1)]
+    postgres.create(program.parent, folders[0])
+    for standby in folders[1:]:
+        output_of(["cp", "-a", folders[0], standby])
+        (standby / "data" / "standby.signal").touch()
+    shared = {
+        **POSTGRES_SETTINGS,
+        "max_connections": str(clients + SPARE_CONNECTIONS),
+        "synchronous_standby_names": "ANY 1 (*)" if count > 1 else "",
+        "primary_conninfo": f"host={addresses[0].host} port={addresses[0].port} user=postgres",
+    }
+    pids = []
+    for address, home in zip(addresses, folders, strict=True):
+        settings = {**shared, "listen_addresses": address.host, "port": str(address.port)}
+        child = postgres.serve(
+            program.parent, home, settings, lambda child: stack.callback(postgres.end, child)
+        )
+        pids.append(child.pid)
+    return Servers(list(map(str, addresses)), pids)
+
+
+def start_mongodb(program: Path, folder: Path, stack: ExitStack) -> Servers:
+    """Starts the members of a replica set, and waits until they listen. app-bench initiates it."""
+    cluster = Cluster(program.parent, folder, stack)
+    nodes = [cluster.add_server(f"mongodb-{n + 1}", program.name) for n in range(NODES)]
+    for node in nodes:
+        node.data.mkdir()
+        listen = [f"--bind_ip={node.status.host}", f"--port={node.status.port}"]
+        node.flags = [f"--dbpath={node.data}", *listen, *MONGODB_FLAGS]
+        node.env = PROCESSOR_CACHES if allows_processor_caches() else {}
+        node.spawn()
+    cluster.ctl.until("MongoDB listens", lambda: all(map(listens, nodes)))
+    return Servers([str(node.status) for node in nodes], pids_of(nodes))
+
+
+def allows_processor_caches() -> bool:
+    """Returns whether MongoDB supports its allocator's per-CPU caches on this kernel."""
+    return version_of("uname", "-r") < (6, 19)  # See MongoDB's issue SERVER-121912.
+
+
+def listens(node: Server) -> bool:
+    """Returns whether a server accepts connections."""
+    with socket.socket() as probe:
+        return probe.connect_ex((node.status.host, node.status.port)) == 0
+
+
+def start_etcd(program: Path, folder: Path, stack: ExitStack) -> Servers:
+    """Starts three servers of etcd, and waits for their leader."""
+    nodes = etcd.start(program, folder, stack)
+    nodes.insert(0, nodes.pop(etcd.wait_for_leader(nodes) - 1))
+    return Servers([str(node.status) for node in nodes], pids_of(nodes))

@@ -1,0 +1,271 @@
+"""Starts the systems of each row, and measures them in turn."""
+
+from __future__ import annotations
+
+import itertools
+import math
+import statistics
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager, ExitStack, nullcontext
+from dataclasses import dataclass, replace
+from functools import partial
+from pathlib import Path
+
+from tinykv.cluster import plans, scheduled
+from tinykv.console import Step, say
+from tinykv.process import capture
+
+from tests.clients.arena import Arena
+from tests.harness import Cluster, pids_of, temporary_folder
+from .. import scale
+from . import peers, report, syncs
+from .job import (
+    CLIENT_ROWS,
+    FIRST_LOAD,
+    OLDER,
+    OURS,
+    PEERS,
+    POSTGRES,
+    REGION_ROWS,
+    REGIONS,
+    ROWS,
+    SERIALIZABLE_ROWS,
+    SLOW_SYNC_ROWS,
+    SNAPSHOT,
+    TABLE_ROWS,
+    UNSPLIT,
+    WAREHOUSE_ROWS,
+    Job,
+    Result,
+    Sample,
+)
+from .subjects import Accounts, AtSnapshotLevel, Generated, Subject, Transfers
+
+LOADS = 10
+LOAD_FLAGS = ("--memory-bytes", "400MiB")  # The data must outgrow the memory.
+# The orders outgrow a region in a row's time. A split would change what its rounds measure.
+LARGE_REGIONS = ("--cluster.region-bytes", "16GiB")
+# A row can take longer than the scheduler waits before it merges small regions.
+NO_MERGES = ("--scheduler.merge-region-bytes", "0")
+NO_SPLITS_BY_LOAD = ("--cluster.region-requests", "0")
+# The stock, the orders and their lines begin at these keys of app-bench's Orders().
+TABLE_BOUNDARIES = ("05", "06", "08")
+# Without --rounds, a row runs until each ratio is known to within this fraction.
+PRECISION = 0.05
+ROUNDS_MIN, ROUNDS_MAX = 12, 120
+
+
+def best_clients(ladder: Sequence[int], most: int, rate: Callable[[int], float]) -> int:
+    """Tries each number of clients, and then half and twice the best. Returns the fastest."""
+    steps = sorted({min(clients, most) for clients in ladder})
+    if len(steps) == 1:
+        return steps[0]
+    rates = {clients: rate(clients) for clients in steps}
+    best = max(rates, key=rates.__getitem__)
+    for clients in (max(1, best // 2), min(2 * best, most)):
+        if clients not in rates:
+            rates[clients] = rate(clients)
+    return max(rates, key=rates.__getitem__)
+
+
+def turns(result: Result, rounds: int | None) -> Iterator[str]:
+    """Yields the system that is measured next. The caller adds each sample to `result`.
+
+    The order changes in each round, because a system slows down the next one. If `rounds` is None,
+    the last round is the first one after which the result is precise, and all orders have run
+    equally often.
+    """
+    orders = itertools.cycle(itertools.permutations(result.samples))
+    for done, order in enumerate(itertools.islice(orders, rounds or ROUNDS_MAX)):
+        may_end = done >= ROUNDS_MIN and done % math.factorial(len(order)) == 0
+        if rounds is None and may_end and is_precise(result):
+            return
+        yield from order
+
+
+def is_precise(result: Result) -> bool:
+    """Returns whether each ratio has a confidence interval that is within PRECISION of it."""
+    return all(
+        abs(end - line["ratio"]) <= PRECISION * line["ratio"]
+        for line in report.lines_of(result)
+        if "ratio" in line
+        for end in line.get("ratio_interval", (math.inf,))
+    )
+
+
+def default_cluster(programs: Path, folder: Path, stack: ExitStack, *store_flags: str) -> Arena:
+    """Starts a cluster, and waits until it has all its copies and features."""
+    can_merge = NO_MERGES[0] in capture([programs / scheduled.PROGRAM, "--help"])[1]
+    flags = NO_MERGES if can_merge else ()  # Release 0.2 would refuse the flag.
+    arena = Arena(programs, "txn", folder, stack, store_flags=store_flags, scheduler_flags=flags)
+    arena.wait_until_settled()
+    return arena
+
+
+def under_load(job: Job, cluster: Cluster, stack: ExitStack) -> Generated:
+    """Starts the generator of a job for one of our clusters."""
+    addresses = [store.address for store in cluster.stores]
+    servers = peers.Servers(addresses, pids_of(cluster.servers), cluster)
+    return Generated(job, OURS, servers, cluster.folder, stack)
+
+
+def warehouse_boundaries(warehouses: int) -> list[str]:
+    """Returns the keys that divide app-bench's OrdersByWarehouse() into up to REGIONS parts."""
+    firsts = {1 + part * warehouses // REGIONS for part in range(REGIONS)}
+    return [f"{0x4000 + warehouse:x}" for warehouse in sorted(firsts)[1:]]
+
+
+@dataclass(frozen=True)
+class Rounds:
+    """Measures the rows of a job in the network of this process."""
+
+    job: Job
+    state: Path  # The data is in temporary folders below it.
+    delay_ms: int = 0
+    relay: Sequence[int] = ()  # has the process that delays the packets, if there is one
+
+    def run(self) -> list[Result]:
+        """Returns the results of all rows. Leaves no server and no data."""
+        results = []
+        for names, measure in (
+            (("row", "rows", "orders", *WAREHOUSE_ROWS), self._clusters),
+            (tuple(SERIALIZABLE_ROWS), self._clusters),
+            (("transfer", "accounts"), self._versions),
+            (("scan",), self._single_servers),
+            (("loads",), self._loads),
+            (tuple(CLIENT_ROWS), self._clusters),
+            ((*REGION_ROWS, *TABLE_ROWS), self._clusters),
+            (tuple(SLOW_SYNC_ROWS), self._slow_syncs),
+        ):
+            # Each row gets new servers, so that its result does not depend on the other rows.
+            for name in (name for name in names if name in self.job.rows):
+                with ExitStack() as stack:
+                    folder = temporary_folder(self.state, stack)
+                    sync_ms = syncs.sync_ms(folder)
+                    result = measure(name, folder, stack)
+                    results.append(replace(result, sync_ms=result.sync_ms or sync_ms))
+        return results
+
+    def _clusters(
+        self,
+        name: str,
+        folder: Path,
+        stack: ExitStack,
+        environment: Callable[[str], AbstractContextManager[object]] = nullcontext,
+    ) -> Result:
+        job = replace(self.job, warehouses=ROWS[name].warehouses or self.job.warehouses)
+        arenas, subjects = {}, {}
+        builds, flags = job.builds(), list(LARGE_REGIONS)
+        boundaries = warehouse_boundaries(job.warehouses) if name in REGION_ROWS else []
+        if name in TABLE_ROWS:
+            builds[UNSPLIT], boundaries = job, list(TABLE_BOUNDARIES)
+            flags += NO_SPLITS_BY_LOAD
+        for build, own in builds.items():
+            with Step(f"starting {build}"), environment(build):
+                arenas[build] = default_cluster(own.programs, folder / build, stack, *flags)
+                for key in boundaries if build != UNSPLIT else ():
+                    arenas[build].split(key)
+                subjects[build] = under_load(own, arenas[build], stack)
+        for peer in (peer for peer in PEERS if peer in job.others and peer in ROWS[name].targets):
+            with Step(f"starting {peer}"), environment(peer):
+                servers = peers.start(peer, job.others[peer], folder, stack, job.clients_max)
+                subjects[peer] = Generated(job, peer, servers, folder, stack)
+        measured: dict[str, Subject] = dict(subjects)
+        if name in SERIALIZABLE_ROWS:
+            for subject in subjects.values():
+                subject.set_serializable(True)
+            measured[SNAPSHOT] = AtSnapshotLevel(subjects[OURS])
+        return self._row(name, measured, lambda: len(arenas[OURS].ctl.regions()))
+
+    def _slow_syncs(self, name: str, folder: Path, stack: ExitStack) -> Result:
+        slow = syncs.SlowSyncs(folder)
+        sync_ms = syncs.sync_ms(folder, slow.library)
+        result = self._clusters(name, folder, stack, slow.preloaded)
+        for system, samples in result.samples.items():
+            # Two servers sync each commit, and only commits of different clients share a sync.
+            commits = self.job.seconds * sum(one.ops_per_second / one.clients for one in samples)
+            say(f"{system} has made {slow.check(system, 2 * int(commits)):,} slow syncs")
+        return replace(result, sync_ms=sync_ms)
+
+    def _versions(self, name: str, folder: Path, stack: ExitStack) -> Result:
+        builds = {OURS: self.job.programs}
+        if OLDER in self.job.others:
+            builds[OLDER] = self.job.others[OLDER]
+        arenas = {}
+        for build, programs in builds.items():
+            with Step(f"starting {build}"):
+                arenas[build] = default_cluster(programs, folder / build, stack)
+        subjects = {
+            build: Accounts(self.job, arena) if name == "accounts" else Transfers(arena, stack)
+            for build, arena in arenas.items()
+        }
+        return self._row(name, subjects, lambda: len(arenas[OURS].ctl.regions()))
+
+    def _single_servers(self, name: str, folder: Path, stack: ExitStack) -> Result:
+        job, subjects = self.job, {}
+        for build, own in job.builds().items():
+            with Step(f"starting one store of {build}"):
+                cluster = Cluster(own.programs, folder / build, stack)
+                cluster.start_static(plans.SERVERS[4], count=1)
+                subjects[build] = under_load(own, cluster, stack)
+        if program := job.others.get(POSTGRES):
+            with Step(f"starting one server of {POSTGRES}"):
+                servers = peers.start_postgres(program, folder, stack, job.clients_max, 1)
+                subjects[POSTGRES] = Generated(job, POSTGRES, servers, folder, stack)
+        return self._row(name, subjects, lambda: 1)
+
+    def _loads(self, name: str, folder: Path, _stack: ExitStack) -> Result:
+        server = self.job.programs / plans.SERVERS[4]
+        loads = scale.measure_loads(server, folder, LOAD_FLAGS, LOADS, self.job.records)
+        say(scale.loads_table(loads))
+        rates = [load.records_per_second for load in loads]
+        samples = {OURS: [Sample(1, min(rates))], FIRST_LOAD: [Sample(1, rates[0])]}
+        return Result(name, self.delay_ms, samples, loads[-1].regions)
+
+    def _row(
+        self, name: str, subjects: Mapping[str, Subject], regions: Callable[[], int]
+    ) -> Result:
+        """Loads the data of a row, measures it, and checks the data."""
+        workload = ROWS[name].workload
+        with Step(f"loading the data of {name}"):
+            for subject in subjects.values():
+                subject.load(workload)
+        with Step(f"measuring {name}") as step:
+            samples = self._samples(name, subjects)
+            rates = {
+                key: statistics.median(one.ops_per_second for one in own)
+                for key, own in samples.items()
+            }
+            step.result(", ".join(f"{key} {rate:,.0f}/s" for key, rate in rates.items()))
+        result = Result(name, self.delay_ms, samples, regions())
+        with Step(f"checking the data of {name}") as step:
+            for subject in subjects.values():
+                subject.check(workload)
+            step.result("consistent")
+        return result
+
+    def _samples(self, name: str, subjects: Mapping[str, Subject]) -> dict[str, list[Sample]]:
+        row, job = ROWS[name], self.job
+        ladder = (job.concurrency,) if job.concurrency and len(row.clients) > 1 else row.clients
+        for subject in subjects.values():
+            subject.choose(row)
+
+        def rate(subject: Subject, clients: int) -> float:
+            return subject.measure(row.workload, clients, job.seconds, ()).ops_per_second
+
+        # The costs of a commit depend on the clients and on the age of the data. So both builds
+        # run at each step of our search, and get the same number of clients.
+        def our_rate(clients: int) -> float:
+            if OLDER in subjects:
+                rate(subjects[OLDER], clients)
+            return rate(subjects[OURS], clients)
+
+        best = dict.fromkeys((OURS, OLDER), best_clients(ladder, job.clients_max, our_rate))
+        for key, subject in subjects.items():
+            if key not in best:
+                best[key] = best_clients(ladder, job.clients_max, partial(rate, subject))
+        samples: dict[str, list[Sample]] = {key: [] for key in subjects}
+        for key in turns(Result(name, self.delay_ms, samples, regions=0), job.rounds):
+            sample = subjects[key].measure(row.workload, best[key], job.seconds, self.relay)
+            samples[key].append(sample)
+        return samples

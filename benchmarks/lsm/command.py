@@ -1,0 +1,78 @@
+"""./tinykv bench lsm: gets the storage engines that lsm-bench compares with ours."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import platform
+import subprocess
+from collections.abc import Callable, Sequence
+from pathlib import Path
+from typing import Any
+
+from tinykv import setup
+from tinykv.console import say
+from tinykv.packages import LEVELDB
+
+from tests.harness import temporary_folder
+from ..cluster import peers_of, values_of
+from . import rocksdb
+
+# With --large, these workloads should reach this multiple of RocksDB's rate.
+LARGE_RATIO_MIN = 1.3
+LARGE_WORKLOADS = {"fillrandom", "overwrite", "readrandom-1", "readmissing", "seekrandom", "readseq"}
+
+
+def measure(state: Path, program: Path, words: Sequence[str], call: Callable[[list], int]) -> int:
+    """Installs the peers and passes a command line of lsm-bench to `call`. Returns its result.
+
+    The data is in a temporary folder below `state`, which is always removed.
+    """
+    peers = {"rocksdb": rocksdb_peer, "leveldb": leveldb_peer}
+    flags = []
+    for name in dict.fromkeys(peers_of(words)):
+        flags += ["--peer", peers[name](state)]
+    with contextlib.ExitStack() as stack:
+        folder = temporary_folder(state, stack)
+        flags += ["--folder", str(folder)]
+        if "--large" not in words or "rocksdb" not in peers_of(words):
+            return call([program, *words, *flags])
+        given = values_of("--json", words)
+        file = Path(given[0]) if given else folder / "rows.json"
+        status = call([program, *words, *flags, *([] if given else ["--json", str(file)])])
+        if status == 0:
+            for line in large_target(json.loads(file.read_text(encoding="utf-8"))["rows"]):
+                say(line)
+        return status
+
+
+def large_target(rows: Sequence[dict[str, Any]]) -> list[str]:
+    """Returns the lines that say whether the rates of --large meet their target."""
+    rates = [row for row in rows if row["subject"] == "rocksdb" and not row["lower_is_better"]]
+    rates = [row for row in rates if row["workload"] in LARGE_WORKLOADS]
+    misses = [
+        f"{row['ratio']:8.2f}  {row['workload']}, {row['measure']}"
+        for row in rates
+        if row["ratio"] < LARGE_RATIO_MIN
+    ]
+    statement = f"large workloads reach {LARGE_RATIO_MIN} times RocksDB's rate"
+    return [f"{statement}: {'MISSED' if misses else 'met'}", *misses] if rates else []
+
+
+# The flag --peer has the name of an engine, the file of its shared library, and its build.
+
+
+def rocksdb_peer(state: Path) -> str:
+    """Returns the flag for RocksDB, after downloading it if necessary."""
+    library = rocksdb.library(state / "peers")
+    return f"rocksdb,{library},{rocksdb.VERSION}, built by its maintainers for Maven Central"
+
+
+def leveldb_peer(_state: Path) -> str:
+    """Returns the flag for LevelDB, after installing it if necessary."""
+    setup.ensure(LEVELDB)
+    [package] = LEVELDB
+    query = ["dpkg-query", "--show", "--showformat", "${Version}", package]
+    version = subprocess.run(query, capture_output=True, text=True, check=True).stdout
+    system = platform.freedesktop_os_release()["NAME"]
+    return f"leveldb,libleveldb.so.1d,{version}, built by {system}"

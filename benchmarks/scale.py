@@ -1,0 +1,229 @@
+"""./tinykv bench scale: measures the default cluster while its data grows, and after a deletion."""
+
+from __future__ import annotations
+
+import argparse
+import base64
+import contextlib
+import itertools
+import json
+import random
+import time
+from collections.abc import Sequence
+from dataclasses import asdict, dataclass
+from pathlib import Path
+
+from tinykv.console import Failure, Step, UsageError, say
+from tinykv.files import write_atomically
+from tinykv.flags import Parser, whole_number
+from tinykv.soak.servers import disk_bytes
+
+from tests.harness import temporary_folder
+from . import usage
+from .loading import KEY_BYTES, TEXT_BYTES, Client, new_cluster, write_records
+
+RECORD_BYTES = KEY_BYTES + 2 * TEXT_BYTES
+READS = 1000  # after each load
+ENGINE_THREADS = "engine"  # These threads flush and compact.
+
+DELETED_RECORDS = 40_000
+DELETED_VALUE_BYTES = 4000
+KEEP_SECONDS = 10
+
+RATE_RATIO_MIN = 0.8
+SLOWEST_RATIO_MIN = 0.7
+WRITTEN_RATIO_MAX = 6
+SPACE_RATIO_MAX = 0.1
+SPACE_SECONDS_MAX = 300
+
+
+@dataclass(frozen=True)
+class Load:
+    """The measurement of one load, and of the reads after it."""
+
+    records_per_second: float
+    written_per_byte: float  # the mean of the stores
+    store_seconds: float  # processor time of all stores
+    engine_seconds: float  # the part of it for flushes and compactions
+    read_p50_ms: float
+    read_p99_ms: float
+    peak_bytes: int  # of the largest store, since its start
+    regions: int = 0  # after the load
+
+
+@dataclass(frozen=True)
+class Space:
+    """The disk space of all stores, before a deletion and `seconds` after the versions expire."""
+
+    before_bytes: int
+    after_bytes: int
+    seconds: float
+
+
+def parse(words: Sequence[str]) -> argparse.Namespace:
+    """Parses the flags of ./tinykv bench scale."""
+    parser = Parser(
+        prog="./tinykv bench scale",
+        description="Loads a scheduler and three stores again and again. Then deletes all of "
+        "160 MB in another cluster. The targets are for the default numbers.",
+    )
+    for flag, least, default, what in (
+        ("--records", READS, 1_000_000, "records of each load"),
+        ("--loads", 1, 10, "number of loads"),
+    ):
+        number = whole_number(flag, least, 100 * default)
+        text = f"{what} (default: {default})"
+        parser.add_argument(flag, type=number, default=default, metavar="N", help=text)
+    parser.add_argument("--memory", metavar="SIZE", help="memory_bytes of the stores, as 400MiB")
+    parser.add_argument("--only", choices=["loads", "space"], help="measure only this")
+    parser.add_argument("--programs", type=Path, metavar="DIR", help="measure another build")
+    parser.add_argument("--json", type=Path, metavar="FILE", help="also write the rows to FILE")
+    return parser.parse(words)
+
+
+def bench(state: Path, server: Path, options: argparse.Namespace) -> int:
+    """Runs the benchmark in a temporary folder below `state`, and prints the results."""
+    if not server.is_file():
+        raise UsageError(f"--programs: {server} does not exist")
+    flags = ["--memory-bytes", options.memory] if options.memory else []
+    content: dict[str, object] = {}
+    with contextlib.ExitStack() as stack:
+        folder = temporary_folder(state, stack)
+        if options.only != "space":
+            loads = measure_loads(server, folder, flags, options.loads, options.records)
+            say(loads_text(loads))
+            content["rows"] = [asdict(load) for load in loads]
+        if options.only != "loads":
+            flags += ["--txn.keep-versions", f"{KEEP_SECONDS}s"]
+            with new_cluster(server, folder / "space", flags) as client:
+                space = measure_space(client, folder / "space")
+            say(space_text(space))
+            content["space"] = asdict(space)
+    if options.json:
+        write_atomically(options.json, json.dumps(content, indent=2) + "\n")
+    return 0
+
+
+def measure_loads(
+    server: Path, folder: Path, flags: Sequence[str], count: int, records: int
+) -> list[Load]:
+    """Loads `count` files into a new cluster, whose stores have `flags`."""
+    files = [folder / f"records-{number}.tsv" for number in range(count)]
+    # Do this first, or the stores could catch up between the loads.
+    for seed, file in enumerate(files, 1):
+        write_records(file, records, seed)
+    with new_cluster(server, folder / "loads", flags) as client:
+        return [measure_load(client, files[: number + 1], records) for number in range(count)]
+
+
+def measure_load(client: Client, files: Sequence[Path], records: int) -> Load:
+    """Loads the last file, and reads records of all of them."""
+    written = sum(map(usage.bytes_written, client.stores))
+    before = usage.thread_seconds(client.stores)
+    row = client.measure(f"load {len(files)}", records, "load", "--format", "dump", files[-1])
+    latencies = sorted(read_latencies(client, files))
+    written = sum(map(usage.bytes_written, client.stores)) - written
+    after = usage.thread_seconds(client.stores)
+    return Load(
+        records_per_second=row.rate,
+        written_per_byte=written / len(client.stores) / (records * RECORD_BYTES),
+        store_seconds=sum(after.values()) - sum(before.values()),
+        engine_seconds=after[ENGINE_THREADS] - before[ENGINE_THREADS],
+        read_p50_ms=1000 * latencies[len(latencies) // 2],
+        read_p99_ms=1000 * latencies[len(latencies) * 99 // 100],
+        peak_bytes=max(map(usage.peak_memory_bytes, client.stores)),
+        regions=len(client.ctl.regions()),
+    )
+
+
+def read_latencies(client: Client, files: Sequence[Path]) -> list[float]:
+    """Reads random records one after the other in one transaction, and checks their values."""
+    generator = random.Random(len(files))
+    line_bytes = RECORD_BYTES + 2
+    latencies = []
+    with client.ctl.spawn("txn", text=False, stderr=None) as child:
+        commands, answers = child.stdin, child.stdout
+        assert commands is not None and answers is not None
+        commands.write(b"begin\n")
+        commands.flush()
+        answers.readline()
+        for file in itertools.islice(itertools.cycle(files), READS):
+            with file.open("rb") as lines:
+                lines.seek(generator.randrange(0, file.stat().st_size, line_bytes))
+                key, value = lines.readline().split()
+            begin = time.monotonic()
+            commands.write(b"get %s\n" % key)
+            commands.flush()
+            if answers.readline().strip() != value:
+                raise Failure(f"the key {key.decode()} does not have the value that was loaded")
+            latencies.append(time.monotonic() - begin)
+    return latencies
+
+
+def measure_space(client: Client, folder: Path) -> Space:
+    """Loads and deletes records. Waits until the disk space is back, or the time is over."""
+    file, generator = folder / "records.tsv", random.Random(1)
+    with file.open("wb") as out:
+        for number in range(DELETED_RECORDS):
+            value = base64.b64encode(generator.randbytes(DELETED_VALUE_BYTES * 3 // 4))
+            out.write(b"key-%08d\t%s\n" % (number, value))
+    client.measure("load", DELETED_RECORDS, "load", "--format", "dump", file)
+    stores = list(folder.glob("store-?"))
+    before = sum(map(disk_bytes, stores))
+    client.measure("delete", DELETED_RECORDS, "delete", "key-", "--prefix")
+    with Step("waiting for the disk space"):
+        time.sleep(KEEP_SECONDS)
+        expired = time.monotonic()
+        while True:
+            space = Space(before, sum(map(disk_bytes, stores)), time.monotonic() - expired)
+            if space.after_bytes <= SPACE_RATIO_MAX * before or space.seconds >= SPACE_SECONDS_MAX:
+                return space
+            time.sleep(1)
+
+
+def verdict(is_met: bool) -> str:
+    """Returns the word for a target."""
+    return "met" if is_met else "MISSED"
+
+
+def loads_table(loads: Sequence[Load]) -> str:
+    """Returns a table of the loads."""
+    lines = ["load  records/s  written/loaded  read p50 ms  read p99 ms  peak MiB  regions"]
+    lines[0] += "  stores' s  compactions' s"
+    lines += [
+        f"{number:4} {load.records_per_second:10,.0f} {load.written_per_byte:15.1f} "
+        f"{load.read_p50_ms:12.2f} {load.read_p99_ms:12.2f} {load.peak_bytes / 2**20:9.0f} "
+        f"{load.regions:8} {load.store_seconds:10.1f} {load.engine_seconds:15.1f}"
+        for number, load in enumerate(loads, 1)
+    ]
+    return "\n".join(lines)
+
+
+def loads_text(loads: Sequence[Load]) -> str:
+    """Returns a table of the loads, and whether they meet the targets."""
+    rate = loads[-1].records_per_second / loads[0].records_per_second
+    slowest = min(load.records_per_second for load in loads) / loads[0].records_per_second
+    written = loads[-1].written_per_byte
+    seconds = sum(load.store_seconds for load in loads)
+    lines = [
+        loads_table(loads),
+        f"the last load has {rate:.2f} of the rate of the first; at least {RATE_RATIO_MIN}: "
+        f"{verdict(rate >= RATE_RATIO_MIN)}",
+        f"a store writes {written:.1f} bytes for each of its bytes; at most {WRITTEN_RATIO_MAX}: "
+        f"{verdict(written <= WRITTEN_RATIO_MAX)}",
+        f"flushes and compactions take {sum(load.engine_seconds for load in loads):.0f} of the "
+        f"stores' {seconds:.0f} processor seconds",
+        f"the slowest load has {slowest:.2f} of the rate of the first; at least "
+        f"{SLOWEST_RATIO_MIN}: {verdict(slowest >= SLOWEST_RATIO_MIN)}",
+    ]
+    return "\n".join(lines)
+
+
+def space_text(space: Space) -> str:
+    """Returns whether the disk space meets the target."""
+    ratio = space.after_bytes / space.before_bytes
+    return (
+        f"{space.seconds:.0f} s after the versions expire, the stores need {ratio:.2f} of their "
+        f"{space.before_bytes / 1e6:.0f} MB; at most {SPACE_RATIO_MAX} within "
+        f"{SPACE_SECONDS_MAX} s: {verdict(ratio <= SPACE_RATIO_MAX)}"
+    )

@@ -1,0 +1,89 @@
+"""Tests which storage engines ./tinykv bench lsm gets, with a fake jar and a fake lsm-bench."""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import io
+import json
+import platform
+import zipfile
+from unittest import mock
+
+from benchmarks.lsm import command as lsm
+from benchmarks.lsm import rocksdb
+from tests.tools.helpers import ScratchTest
+from tinykv.console import Failure
+
+
+class LsmTest(ScratchTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.jar = self.root / "rocksdb.jar"
+        with zipfile.ZipFile(self.jar, "w") as archive:
+            archive.writestr(rocksdb.LIBRARIES[platform.machine()], "a library")
+        self.patch(rocksdb, "URL", self.jar.as_uri())
+        self.patch(rocksdb, "SHA256", hashlib.sha256(self.jar.read_bytes()).hexdigest())
+        self.state = self.root / ".tinykv"
+
+    def patch(self, module, name: str, value) -> None:
+        patch = mock.patch.object(module, name, value)
+        patch.start()
+        self.addCleanup(patch.stop)
+
+    def measure(self, *words: str) -> list[str]:
+        """Returns the command line of lsm-bench."""
+        calls: list[list[str]] = []
+
+        def call(command: list) -> int:
+            calls.append([str(word) for word in command])
+            return 0
+
+        with contextlib.redirect_stdout(io.StringIO()):
+            self.assertEqual(lsm.measure(self.state, self.root / "lsm-bench", words, call), 0)
+        [command] = calls
+        return command
+
+    def test_without_peers_none_is_installed(self) -> None:
+        self.assertEqual(self.measure("--rounds", "1")[1:4], ["--rounds", "1", "--folder"])
+        self.assertEqual(list(self.state.iterdir()), [])
+
+    def test_rocksdb_is_downloaded_once(self) -> None:
+        for _ in range(2):
+            command = self.measure("--against=rocksdb")
+            name, library, build = command[command.index("--peer") + 1].split(",", 2)
+            self.assertEqual(name, "rocksdb")
+            self.assertIn(rocksdb.VERSION, build)
+            with open(library, encoding="utf-8") as file:
+                self.assertEqual(file.read(), "a library")
+            self.jar.unlink(missing_ok=True)
+
+    def test_large_workloads_have_a_target(self) -> None:
+        def call(command: list) -> int:
+            self.assertEqual(command.count("--json"), 1)
+            common = {"subject": "rocksdb", "measure": "puts/s", "lower_is_better": False}
+            rows = [
+                {**common, "workload": "fillrandom", "ratio": 1.3},
+                {**common, "workload": "overwrite", "ratio": 1.2},
+                {**common, "workload": "overwrite", "ratio": 1.0, "lower_is_better": True},
+                {**common, "workload": "readcold", "ratio": 1.0},
+            ]
+            with open(command[command.index("--json") + 1], "w", encoding="utf-8") as file:
+                json.dump({"rows": rows}, file)
+            return 0
+
+        for more in ([], ["--json", str(self.root / "own.json")]):
+            words = ["--large", "--against", "rocksdb", *more]
+            with contextlib.redirect_stdout(io.StringIO()) as printed:
+                self.assertEqual(lsm.measure(self.state, self.root / "lsm-bench", words, call), 0)
+            self.assertRegex(printed.getvalue(), r"1\.3 times .*: MISSED\n +1\.20  overwrite, puts/s\n$")
+
+    def test_a_changed_jar_is_refused(self) -> None:
+        self.patch(rocksdb, "SHA256", "0" * 64)
+        with self.assertRaisesRegex(Failure, "instead of 000"):
+            self.measure("--against", "rocksdb")
+
+    def test_a_missing_network_is_named(self) -> None:
+        self.jar.unlink()
+        with self.assertRaisesRegex(Failure, "--against rocksdb: cannot download file:"):
+            self.measure("--against", "rocksdb")

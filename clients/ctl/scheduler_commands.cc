@@ -1,0 +1,217 @@
+#include <cstdint>
+#include <ctime>
+#include <iomanip>
+#include <sstream>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+#include "clients/ctl/ask_scheduler.h"
+#include "clients/ctl/cluster_view.h"
+#include "clients/ctl/commands.h"
+#include "clients/ctl/table.h"
+#include "clients/ctl/time_text.h"
+#include "common/client/cluster_status.h"
+#include "common/storage/timestamp.h"
+
+namespace tinykv::ctl {
+namespace {
+
+// Returns the addresses of all members, separated by commas.
+absl::StatusOr<std::string> MemberAddresses(const Session& session) {
+  TKV_ASSIGN_OR_RETURN(const auto scheduler, SchedulerConnection::Open(session.options));
+  // Only the leader answers this call. If there is none, the members are known nevertheless.
+  const absl::Status found =
+      WaitFor(InlineExecutor(),
+              scheduler->Call(&SchedulerRpcs::IsBootstrapped, schedulerpb::IsBootstrappedRequest()))
+          .status();
+  const schedulerpb::GetMembersResponse answer = scheduler->LastAnswer();
+  std::string addresses;
+  for (const schedulerpb::Member& member : answer.members()) {
+    if (member.client_urls_size() == 0) continue;
+    addresses += Concat(addresses.empty() ? "" : ",", AddressInUrl(member.client_urls(0)));
+  }
+  if (addresses.empty()) TKV_RETURN_IF_ERROR(ExplainError(session, found));
+  return addresses;
+}
+
+// Returns the state of the Raft group in which the members keep their data.
+absl::StatusOr<ClusterStatus> ReadMembers(const Session& session) {
+  ClientOptions options = session.options;
+  const absl::StatusOr<std::string> addresses = MemberAddresses(session);
+  if (addresses.ok()) options.address = *addresses;
+  absl::StatusOr<ClusterStatus> group = ReadClusterStatus(options);
+  // During their first start, the members list no others, but tell their own state.
+  const bool has_member =
+      group.ok() && std::ranges::any_of(group->stores, IsScheduler, &StoreCondition::status);
+  if (!has_member) TKV_RETURN_IF_ERROR(addresses.status());
+  return group;
+}
+
+// MemberState is the state of one member.
+struct MemberState {
+  std::string address = {};
+  uint64_t id = 0;                              // 0 if it is unknown
+  const kvrpcpb::PeerStatus* status = nullptr;  // null if `trouble` says why
+  std::string trouble = {};
+  uint64_t lag = 0;
+  bool answers = false;
+};
+
+std::vector<MemberState> MembersOf(const ClusterStatus& group) {
+  std::vector<MemberState> members;
+  for (const StoreCondition& store : group.stores) {
+    MemberState member{.address = store.address, .id = store.store_id};
+    for (const RegionLeader& region : group.regions) {  // There is only one.
+      member.status = FindWorkingPeer(store, region.region_id);
+      if (member.status != nullptr) member.lag = LagOf(region, *member.status);
+    }
+    // The settings of the others may still name a member that was removed.
+    const auto lacks_it = [&](const RegionLeader& region) {
+      const auto& peers = region.region.peers();
+      return region.store_id != 0 &&
+             std::ranges::count(peers, store.store_id, &metapb::Peer::store_id) == 0;
+    };
+    if (!store.error.ok() && store.store_id != 0 && std::ranges::any_of(group.regions, lacks_it))
+      continue;
+    member.answers = TroubleOf(store).empty();
+    if (member.status == nullptr) member.trouble = TroubleOf(store);
+    if (member.status == nullptr && member.trouble.empty()) {
+      const bool is_outside = std::ranges::any_of(group.regions, lacks_it);
+      member.trouble = is_outside ? "is not a member" : "has no data yet";
+    }
+    members.push_back(std::move(member));
+  }
+  return members;
+}
+
+void PrintMembers(Session& session, const std::vector<MemberState>& members) {
+  std::vector<TableRow> rows = {{"member", "address", "role", "term", "applied", "lag"}};
+  for (const MemberState& member : members) {
+    rows.push_back({member.id == 0 ? "?" : Concat(member.id), member.address});
+    if (member.status == nullptr) {
+      rows.back().push_back(member.trouble);
+      continue;
+    }
+    for (const std::string& cell : {member.status->role(), Concat(member.status->term()),
+                                    Concat(member.status->applied()), Concat(member.lag)}) {
+      rows.back().push_back(cell);
+    }
+  }
+  session.out << TableText(rows);
+}
+
+void PrintMemberObjects(Session& session, const std::vector<MemberState>& members) {
+  for (const MemberState& member : members) {
+    nlohmann::ordered_json object = {
+        {"member", member.id}, {"address", member.address}, {"trouble", member.trouble}};
+    if (member.status != nullptr) {
+      object.update({{"role", member.status->role()},
+                     {"term", member.status->term()},
+                     {"applied", member.status->applied()},
+                     {"lag", member.lag}});
+    }
+    session.PrintJson(object);
+  }
+}
+
+// Requests one timestamp.
+absl::StatusOr<uint64_t> TakeTimestamp(const Session& session) {
+  TKV_ASSIGN_OR_RETURN(const auto scheduler, SchedulerConnection::Open(session.options));
+  // This call waits for the leader.
+  const auto found = WaitFor(
+      InlineExecutor(),
+      scheduler->Call(&SchedulerRpcs::IsBootstrapped, schedulerpb::IsBootstrappedRequest()));
+  TKV_RETURN_IF_ERROR(ExplainError(session, found.status()));
+  TKV_ASSIGN_OR_RETURN(const SchedulerConnection::Member* leader,
+                       WaitFor(InlineExecutor(), scheduler->FindLeader()));
+  grpc::ClientContext context;
+  const Duration now = session.clock.Now();
+  const Duration timeout = EndOfCall(session.options, now) - now;
+  SetDeadline(context, timeout);
+  const auto stream = leader->stub->Tso(&context);
+  schedulerpb::TsoRequest request;
+  request.mutable_header()->set_cluster_id(scheduler->cluster_id());
+  request.set_count(1);
+  schedulerpb::TsoResponse response;
+  const bool has_answer = stream->Write(request) && stream->Read(&response);
+  stream->WritesDone();
+  const Attempt attempt = {.address = leader->address, .timeout = timeout};
+  TKV_RETURN_IF_ERROR(StatusOfAttempt(attempt, stream->Finish(), nullptr));
+  if (!has_answer) return Unavailable(leader->address, ": the scheduler has returned no timestamp");
+  return ToNumber(response.timestamp());
+}
+
+}  // namespace
+
+ExitCode RunOperatorList(Session& session, const Arguments& /*arguments*/) {
+  const auto running =
+      AskScheduler(session, &SchedulerRpcs::GetAllOperators, schedulerpb::GetAllOperatorsRequest());
+  if (!running.ok()) return session.Fail(running.status());
+  std::vector<TableRow> rows = {{"region", "goal"}};
+  for (const schedulerpb::GetOperatorResponse& one : running->operators()) {
+    rows.push_back({Concat(one.region_id()), one.desc()});
+    if (!session.json) continue;
+    session.PrintJson({{"region", one.region_id()}, {"goal", one.desc()}});
+  }
+  if (!session.json) session.out << TableText(rows);
+  return ExitCode::kOk;
+}
+
+ExitCode RunSchedulerMembers(Session& session, const Arguments& /*arguments*/) {
+  const auto group = ReadMembers(session);
+  if (!group.ok()) return session.Fail(group.status());
+  const std::vector<MemberState> members = MembersOf(*group);
+  if (session.json) {
+    PrintMemberObjects(session, members);
+  } else {
+    PrintMembers(session, members);
+  }
+  if (group->regions.empty() || group->regions.front().store_id == 0) {
+    if (!session.json) session.err << "tinykv-ctl: no member leads; the command doctor says why\n";
+    return ExitCode::kNotFound;
+  }
+  const bool all_answer = std::ranges::all_of(members, &MemberState::answers);
+  return all_answer ? ExitCode::kOk : ExitCode::kNotFound;
+}
+
+ExitCode RunSchedulerConfig(Session& session, const Arguments& arguments) {
+  const auto config = AskScheduler(session, &SchedulerRpcs::GetClusterConfig,
+                                   schedulerpb::GetClusterConfigRequest());
+  if (!config.ok()) return session.Fail(config.status());
+  metapb::Cluster cluster = config->cluster();
+  if (arguments.replicas) {
+    cluster.set_max_peer_count(*arguments.replicas);
+    schedulerpb::PutClusterConfigRequest request;
+    *request.mutable_cluster() = cluster;
+    const auto put = AskScheduler(session, &SchedulerRpcs::PutClusterConfig, request);
+    if (!put.ok()) return session.Fail(put.status());
+  }
+  if (session.json) {
+    session.PrintJson({{"cluster", cluster.id()}, {"replicas", cluster.max_peer_count()}});
+  } else {
+    session.out << TableText(
+        {{"cluster", Concat(cluster.id())}, {"replicas", Concat(cluster.max_peer_count())}});
+  }
+  return ExitCode::kOk;
+}
+
+ExitCode RunTso(Session& session, const Arguments& arguments) {
+  const absl::StatusOr<uint64_t> timestamp =
+      arguments.timestamp ? *arguments.timestamp : TakeTimestamp(session);
+  if (!timestamp.ok()) return session.Fail(timestamp.status());
+  const std::string time = DateText(*timestamp);
+  const uint64_t counter = *timestamp & ((1 << kLogicalBits) - 1);
+  if (session.json) {
+    // Many programs read numbers in JSON as floating-point numbers, which would change this one.
+    session.PrintJson({{"timestamp", Concat(*timestamp)}, {"time", time}, {"counter", counter}});
+  } else {
+    session.out << TableText(
+        {{"timestamp", Concat(*timestamp)}, {"time", time}, {"counter", Concat(counter)}});
+  }
+  return ExitCode::kOk;
+}
+
+}  // namespace tinykv::ctl

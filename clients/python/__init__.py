@@ -1,0 +1,1 @@
+"""Makes tests/ a package of teaching. Users install only tinykv_client."""

@@ -1,0 +1,68 @@
+// FullBackups looks after the full backups of a continuous one. It makes a new one when a restore
+// would otherwise replay too much, and deletes what no kept moment needs.
+//
+// It learns everything from the names in the folder, so a kill at any point does no harm.
+//
+// Thread-safety: none. Another thread may add segments to the folder.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "common/env/clock.h"
+#include "database/backup/catalog.h"
+#include "database/backup/replay.h"
+
+namespace tinykv::ctl::backup {
+
+struct Retention {
+  std::chrono::seconds keep = std::chrono::days(7);  // Moments of this age stay covered.
+  std::chrono::seconds full_interval = std::chrono::days(1);
+};
+
+class FullBackups {
+ public:
+  // A Maker writes a backup of a timestamp to a folder, or continues it, as WriteBackup() does.
+  using Maker = std::function<absl::Status(const std::string& folder, uint64_t timestamp)>;
+
+  // `disk` must outlive this object.
+  FullBackups(FileSystem& disk, std::string folder, Retention retention, NoteSink on_note)
+      : disk_(disk),
+        folder_(std::move(folder)),
+        retention_(retention),
+        on_note_(std::move(on_note)) {}
+
+  // Deletes what is too old at the timestamp `now`. The newest full backup always stays.
+  // Errors: those of the file system.
+  absl::Status DeleteOld(uint64_t now);
+
+  // Returns the newest full backup from which the segments lead to the end of the backup, or 0.
+  absl::StatusOr<uint64_t> FindBase();
+
+  // Makes a full backup if one is due. Errors: those of `make` and of the file system.
+  absl::Status MakeIfDue(const Maker& make);
+
+ private:
+  // Prefers a full backup that was interrupted, then the end of the last gap, then the present.
+  uint64_t ChooseTimestamp(const Catalog& catalog, uint64_t base) const;
+  absl::StatusOr<uint64_t> BaseOf(const Catalog& catalog);
+  absl::StatusOr<bool> IsDue(const Catalog& catalog, uint64_t base);
+  // Returns the oldest full backup that the moments from `oldest` on need, or 0.
+  absl::StatusOr<uint64_t> OldestNeeded(const Catalog& catalog, uint64_t oldest);
+  // Returns false, and remembers it, if a full backup is damaged. `is_thorough` reads all tables.
+  absl::StatusOr<bool> IsIntact(const Catalog& catalog, uint64_t full, bool is_thorough);
+
+  FileSystem& disk_;
+  const std::string folder_;
+  const Retention retention_;
+  const NoteSink on_note_;
+  std::set<uint64_t> damaged_;
+  uint64_t given_up_ = 0;  // the last full backup that has failed for good
+};
+
+}  // namespace tinykv::ctl::backup

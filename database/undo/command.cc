@@ -1,0 +1,354 @@
+// This file has the dialog of the command undo.
+#include <algorithm>
+#include <array>
+#include <sstream>
+
+#include <nlohmann/json.hpp>
+
+#include "clients/ctl/progress_bar.h"
+#include "common/storage/timestamp.h"
+#include "database/backup/continuous_commands.h"
+#include "database/ctl/operator_commands.h"
+#include "database/undo/bursts.h"
+#include "database/undo/undo.h"
+
+namespace tinykv::ctl {
+namespace {
+
+using undo::Fate;
+
+constexpr size_t kBurstsShown = 5;
+constexpr uint64_t kExamplesShown = 3;
+constexpr uint64_t kLeftAloneShown = 20;
+// An interrupted undo can be continued for this long.
+constexpr std::chrono::hours kUndoRecordTtl{24};
+
+struct FateWords {
+  const char* name;  // in JSON
+  const char* text;
+};
+constexpr std::array<FateWords, undo::kFates> kFateWords = {
+    {{"returns", "deleted, will return"},
+     {"reverts", "overwritten, will get the old value"},
+     {"goes", "added, will be deleted"},
+     {"written_again", "written again, will be left alone"},
+     {"as_before", "already as before"}}};
+
+std::string CountedWithThousands(uint64_t count, const char* noun) {
+  return Concat(WithThousands(count), ' ', noun, count == 1 ? "" : "s");
+}
+
+absl::StatusOr<KeySpan> RangeToUndo(const Arguments& arguments) {
+  TKV_ASSIGN_OR_RETURN(KeySpan range, arguments.RangeFrom(arguments.key));
+  if (arguments.is_prefix) return range;
+  if (range.start.empty() && range.end.empty()) {
+    return InvalidArgument("the key is empty; for all keys, add --prefix");
+  }
+  if (range.end.empty()) range.end = range.start + '\0';
+  if (range.end <= range.start) return InvalidArgument("--end must come after the first key");
+  return range;
+}
+
+class UndoDialog {
+ public:
+  // All arguments must outlive the dialog.
+  UndoDialog(Session& session, const Arguments& arguments, const KeySpan& range,
+             undo::RangeHistory& history)
+      : session_(session), arguments_(arguments), range_(range), history_(history) {}
+
+  absl::Status ShowBursts() {
+    uint64_t after = history_.oldest();
+    if (!arguments_.moment.empty()) {
+      TKV_ASSIGN_OR_RETURN(const Period from, ParseStrictly(arguments_.moment, history_.now()));
+      after = std::max(after, from.first - 1);
+    }
+    undo::BurstFinder deletions;
+    undo::BurstFinder writes;
+    TKV_RETURN_IF_ERROR(history_.ReadChanges(after, [&](const kvextpb::Change& change) {
+      (change.has_value() ? writes : deletions).Add(change.commit_version());
+      return absl::OkStatus();
+    }));
+    Say(RangeText(), ": ", CountedWithThousands(deletions.changes(), "deletion"), " and ",
+        CountedWithThousands(writes.changes(), "write"),
+        after == 0 ? "" : " since " + MomentText(after, history_.now()), '\n');
+    NoteGap(after, "some are missing here");
+    size_t shown = PrintBursts(deletions, "deletion", " --only-deletions");
+    if (!arguments_.only_deletions) shown += PrintBursts(writes, "write", "");
+    Say(shown > 0 ? "To see what an undo would do, repeat the command with one of these lines.\n"
+                    "A period also has the good changes that came just before or after a mistake. "
+                    "Add --all to check each key.\n"
+                  : "No period stands out. Name one with --from and --to.\n");
+    if (deletions.changes() + writes.changes() == 0) Say(HintForPrefix());
+    if (after == history_.horizon() && after != 0 && arguments_.directory.empty()) {
+      Say("Older changes can be undone only from a continuous backup, with --backup FOLDER.\n");
+    }
+    return absl::OkStatus();
+  }
+
+  // Returns false if the user has not said yes.
+  absl::StatusOr<bool> Revert() {
+    TKV_ASSIGN_OR_RETURN(const undo::Request request, ReadRequest());
+    Say(RangeText(), "\nfrom ", MomentText(request.after + 1, history_.now()), "\n  to ",
+        MomentText(request.until, history_.now()), '\n');
+    undo::Undo undo(history_, request);
+    TKV_ASSIGN_OR_RETURN(const undo::Plan plan,
+                         undo.Preview([this](const undo::Item& item) { ShowItem(item); }));
+    NoteGap(request.after, "a later write in that gap is noticed only if it has changed the value");
+    PrintPlan(request, plan);
+    session_.out.flush();
+    if (arguments_.is_dry_run) return true;
+    if (plan.writes > 0) {
+      TKV_ASSIGN_OR_RETURN(const bool is_wanted, Confirm(session_, arguments_));
+      if (!is_wanted) return false;
+    }
+    TKV_RETURN_IF_ERROR(Apply(undo, request, plan));
+    return true;
+  }
+
+ private:
+  void Say(const auto&... parts) {
+    if (!session_.json) session_.out << Concat(parts...);
+  }
+  void Note(const auto&... parts) { history_.sources().on_note(Concat(parts...)); }
+
+  std::string RangeText() const {
+    const std::string start = Concat('"', session_.Text(range_.start), '"');
+    if (arguments_.is_prefix) {
+      return range_.start.empty() ? "all keys" : "the keys that begin with " + start;
+    }
+    if (arguments_.end.empty()) return "the key " + start;
+    return Concat("the keys from ", start, " to before \"", session_.Text(range_.end), '"');
+  }
+
+  const char* HintForPrefix() const {
+    const bool is_one_key = !arguments_.is_prefix && arguments_.end.empty();
+    return is_one_key ? "For all keys that begin with this one, add --prefix.\n" : "";
+  }
+
+  void NoteGap(uint64_t after, const char* effect) {
+    if (const std::optional<uint64_t> gap = history_.FindGap(after)) {
+      Note("the changes have a gap after ", DateText(*gap), ", so ", effect);
+    }
+  }
+
+  size_t PrintBursts(const undo::BurstFinder& finder, const char* noun, const char* flags) {
+    const std::vector<undo::Burst> bursts = finder.Largest(kBurstsShown, history_.now());
+    for (const auto& [changes, first, last] : bursts) {
+      if (session_.json) {
+        session_.PrintJson({{"burst", Concat(noun, 's')},
+                            {"changes", changes},
+                            {"from", Concat(first)},
+                            {"to", Concat(last)}});
+      }
+      const uint64_t seconds = (MillisecondsOf(last) - MillisecondsOf(first)) / 1000 + 1;
+      Say(CountedWithThousands(changes, noun), " within ", seconds, " s, from ",
+          MomentText(first, history_.now()), "\n    --from ", first, " --to ", last, flags, '\n');
+    }
+    return bursts.size();
+  }
+
+  // "20m" and "now" mean something else when the user repeats the command. So the name of a hold
+  // records their timestamps until the undo is finished. It begins with this text.
+  std::string RecordPrefix() const {
+    const std::string typed =
+        Concat(Escape(range_.start), '\n', Escape(range_.end), '\n', arguments_.moment, '\n',
+               arguments_.last_moment, arguments_.only_deletions ? "\n" : "");
+    return Concat("undo-", backup::ChecksumText(typed), '/');
+  }
+
+  absl::StatusOr<undo::Request> ReadRequest() {
+    undo::Request request = {.only_deletions = arguments_.only_deletions,
+                             .overwrites = arguments_.overwrites};
+    TKV_ASSIGN_OR_RETURN(const auto holds, history_.sources().cluster.Holds());
+    const std::string prefix = RecordPrefix();
+    if (const auto held = holds.lower_bound(prefix);
+        held != holds.end() && held->first.starts_with(prefix)) {
+      char separator = 0;
+      std::istringstream numbers(held->first.substr(prefix.size()));
+      if (numbers >> request.after >> separator >> request.until) {
+        record_ = held->first;
+        is_continued_ = true;
+        Note(
+            "this command was interrupted before, so it continues with the moments of then; to "
+            "forget them, run: tinykv-ctl gc release ",
+            record_);
+        return request;
+      }
+    }
+    TKV_ASSIGN_OR_RETURN(const Period from, ParseStrictly(arguments_.moment, history_.now()));
+    TKV_ASSIGN_OR_RETURN(const Period to, ParseStrictly(arguments_.last_moment, history_.now()));
+    if (to.last < from.first) {
+      return InvalidArgument("--from is ", DateText(from.first),
+                             ", but --to is earlier: ", DateText(to.last));
+    }
+    request.after = from.first - 1;
+    request.until = to.last;
+    return request;
+  }
+
+  void ShowItem(const undo::Item& item) {
+    constexpr size_t kShownKeyColumns = 60;
+    constexpr size_t kShownValueColumns = 30;
+    const auto fate = static_cast<size_t>(item.fate());
+    if (!arguments_.lists_all && ++seen_[fate] > kExamplesShown) return;
+    if (session_.json) {
+      const auto json_of = [this](const std::optional<std::string>& value) {
+        return value ? nlohmann::ordered_json(session_.Text(*value)) : nlohmann::ordered_json();
+      };
+      return session_.PrintJson({{"key", session_.Text(item.key)},
+                                 {"fate", kFateWords[fate].name},
+                                 {"now", json_of(item.current)},
+                                 {"before", json_of(item.before)}});
+    }
+    const auto text_of = [](const std::optional<std::string>& value) {
+      return value ? ShortText(*value, kShownValueColumns) : "missing";
+    };
+    const std::string line =
+        Concat(ShortText(item.key, arguments_.lists_all ? SIZE_MAX : kShownKeyColumns), " is ",
+               text_of(item.current), ", and was ", text_of(item.before), '\n');
+    arguments_.lists_all ? Say(TextOfFate(fate), ": ", line)
+                         : void(examples_[fate] += "    " + line);
+  }
+
+  const char* TextOfFate(size_t fate) const {
+    const bool is_forced =
+        arguments_.overwrites && fate == static_cast<size_t>(Fate::kWrittenAgain);
+    return is_forced ? "written again, will be reverted anyway" : kFateWords[fate].text;
+  }
+
+  void PrintPlan(const undo::Request& request, const undo::Plan& plan) {
+    nlohmann::ordered_json object = {{"from", Concat(request.after + 1)},
+                                     {"to", Concat(request.until)}};
+    uint64_t keys = 0;
+    for (size_t fate = 0; fate < undo::kFates; ++fate) {
+      const uint64_t count = plan.keys[fate];
+      object[kFateWords[fate].name] = count;
+      keys += count;
+      if (count == 0) continue;
+      Say(CountedWithThousands(count, "key"), ": ", TextOfFate(fate), '\n', examples_[fate],
+          count > kExamplesShown && !arguments_.lists_all ? "    ...\n" : "");
+    }
+    object["is_atomic"] = plan.is_atomic;
+    if (session_.json) session_.PrintJson(object);
+    if (keys == 0) {
+      Say("Nothing was ", request.only_deletions ? "deleted" : "changed",
+          " there in this time. Without --to, the command shows when the range has changed.\n",
+          HintForPrefix());
+    } else if (plan.writes > 0) {
+      Say("The undo writes ", CountedWithThousands(plan.writes, "key"),
+          plan.is_atomic ? " in one transaction.\n"
+                         : ". That is too much for one transaction, so it is not atomic: readers "
+                           "will see it partly done.\n");
+    }
+  }
+
+  absl::Status Apply(undo::Undo& undo, const undo::Request& request, const undo::Plan& plan) {
+    backup::ClusterHistory& cluster = history_.sources().cluster;
+    const std::string exact = Concat("--from ", request.after + 1, " --to ", request.until);
+    if (plan.writes > 0) {
+      record_ = Concat(RecordPrefix(), request.after, '/', request.until);
+      absl::Status held =
+          cluster.SetHold(record_, std::max(request.after, history_.horizon()), kUndoRecordTtl);
+      if (absl::IsUnavailable(held) || absl::IsDeadlineExceeded(held)) return held;
+      if (!held.ok()) {
+        record_.clear();
+        Note("cannot record this undo (", MessageOf(held), "); if it is interrupted, use ", exact);
+      }
+    }
+    undo::Outcome outcome;
+    absl::Status status;
+    {
+      ProgressBar bar("undo", session_.err, session_.clock, session_.show_progress);
+      status = undo.Apply(
+          plan, outcome, [&](const undo::Item& item) { ShowLeftAlone(item, outcome.left_alone); },
+          [&] { bar.Update(outcome.undone, 0); });
+    }
+    if (!status.ok()) {
+      return WithMessage(
+          status, Concat(MessageOf(status), "; at least ", outcome.undone, " of ", plan.writes,
+                         " keys are undone, and ", record_.empty() ? exact : "the same command",
+                         " continues"));
+    }
+    PrintOutcome(outcome);
+    if (const absl::Status ended = record_.empty() ? absl::OkStatus() : cluster.EndHold(record_);
+        !ended.ok()) {
+      Note("cannot end the hold ", record_, ", so use gc release: ", MessageOf(ended));
+    }
+    return absl::OkStatus();
+  }
+
+  void ShowLeftAlone(const undo::Item& item, uint64_t number) {
+    if (session_.json) return session_.PrintJson({{"left_alone", session_.Text(item.key)}});
+    if (session_.show_progress) session_.err << "\r\x1b[K";
+    if (arguments_.lists_all || number <= kLeftAloneShown) {
+      Say("left alone: ", session_.Text(item.key), '\n');
+    } else if (number == kLeftAloneShown + 1) {
+      Say("left alone: more keys, which --all --dry-run lists\n");
+    }
+  }
+
+  void PrintOutcome(const undo::Outcome& outcome) {
+    if (session_.json) {
+      return session_.PrintJson({{"undone", outcome.undone},
+                                 {"keys_left_alone", outcome.left_alone},
+                                 {"transactions", outcome.transactions},
+                                 {"is_continued", is_continued_},
+                                 {"first_commit", Concat(outcome.first_commit)},
+                                 {"last_commit", Concat(outcome.last_commit)}});
+    }
+    if (outcome.undone == 0) return Say("nothing was changed\n");
+    Say("undone: ", CountedWithThousands(outcome.undone, "key"), " in ",
+        CountedWithThousands(outcome.transactions, "transaction"),
+        "; left alone: ", WithThousands(outcome.left_alone), "\nto undo this ",
+        is_continued_ ? "part of the undo" : "undo", ": --from ", outcome.first_commit, " --to ",
+        outcome.last_commit,
+        outcome.transactions > 1 ? " (other writes to the range may lie between these)\n" : "\n");
+    if (is_continued_) {
+      Say("The interrupted run has made its changes before these moments. Without --to, the "
+          "command shows when.\n");
+    }
+  }
+
+  Session& session_;
+  const Arguments& arguments_;
+  const KeySpan& range_;
+  undo::RangeHistory& history_;
+  std::string record_;  // the name of the hold, or "" if there is none
+  bool is_continued_ = false;
+  std::array<uint64_t, undo::kFates> seen_ = {};
+  std::array<std::string, undo::kFates> examples_;
+};
+
+absl::StatusOr<bool> UndoRange(Session& session, const Arguments& arguments) {
+  TKV_ASSIGN_OR_RETURN(const KeySpan range, RangeToUndo(arguments));
+  ClientOptions options = session.options;
+  options.clock = &session.clock;
+  TKV_ASSIGN_OR_RETURN(const auto cluster, backup::ClusterHistory::Open(options));
+  session.deadline.BeginJob();
+  const auto note = [&](const std::string& text) {
+    session.out.flush();
+    session.err << "tinykv-ctl: " << text << '\n';
+  };
+  const PrivateFiles private_files;
+  TKV_ASSIGN_OR_RETURN(const auto history,
+                       undo::RangeHistory::Open({*cluster, PosixFileSystem(),
+                                                 WithoutLastSlashes(arguments.directory), note},
+                                                {range.start, range.end}));
+  UndoDialog dialog(session, arguments, range, *history);
+  if (!arguments.last_moment.empty()) return dialog.Revert();
+  TKV_RETURN_IF_ERROR(dialog.ShowBursts());
+  return true;
+}
+
+}  // namespace
+
+ExitCode RunUndo(Session& session, const Arguments& arguments) {
+  const absl::StatusOr<bool> is_done = UndoRange(session, arguments);
+  session.out.flush();
+  if (!is_done.ok()) return session.Fail(is_done.status());
+  if (*is_done) return ExitCode::kOk;
+  session.json ? session.PrintJson({{"undone", 0}}) : void(session.out << "nothing was changed\n");
+  return ExitCode::kNotFound;
+}
+
+}  // namespace tinykv::ctl

@@ -1,0 +1,1 @@
+"""Tests the single modules of teaching."""

@@ -1,0 +1,121 @@
+"""Follows docs/operate/upgrading.md.
+
+$TINYKV_OLD_PROGRAMS may name a folder with programs of release 0.2 (30b629e).
+"""
+
+import itertools
+import os
+import threading
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from tests.harness import CTL, Ctl
+
+from .cluster import BIN, ClusterTest
+
+OLD = os.environ.get("TINYKV_OLD_PROGRAMS")
+
+
+class UpgradeTest(ClusterTest):
+    def formats(self):
+        servers = [*self.schedulers, *self.stores]
+        return {(one.data / "IDENTITY").read_text().splitlines()[1] for one in servers}
+
+    def wait_for_note(self, text):
+        self.wait_until(lambda: text in self.ctl("doctor").stdout)
+
+    def wait_for_highest_level(self):
+        self.wait_until(lambda: "format level" not in self.insist("doctor"))
+
+    def test_a_new_cluster_begins_at_the_level_that_its_settings_allow(self):
+        self.begin(stores=1, flags=["--scheduler.format-level-max", "3"])
+        self.assertIn("\ntinykv_scheduler_format_level 3", self.scheduler.page("/metrics"))
+        self.assertIn("format 3", (self.stores[0].data / "IDENTITY").read_text())
+        self.wait_until(lambda: self.formats() == {"format 3"})
+        self.assertNotIn("the format level has risen", self.scheduler.log())
+
+    def test_a_new_standalone_server_begins_at_the_highest_level(self):
+        server = self.standalone("alone")
+        server.start()
+        self.insist("put", "a", "1")
+        self.assertIn("\ntinykv_scheduler_format_level 4", server.page("/metrics"))
+        self.wait_until(lambda: self.formats() == {"format 4"})
+        self.assertNotIn("the format level has risen", server.log())
+
+    def test_the_level_waits_for_the_setting_and_for_all_servers(self):
+        self.begin(flags=["--scheduler.format-level-max", "1"])
+        self.wait_for_note("level is 1 of 4, and waits for the setting scheduler.format_level_max")
+        self.assertEqual(self.last.returncode, 0)
+        silent = self.stores[2].id()
+        self.stores[2].kill()
+        self.scheduler.kill()
+        self.scheduler.flags[self.scheduler.flags.index("--scheduler.format-level-max") + 1] = "4"
+        self.scheduler.start()
+        self.wait_for_note(f"waits for store {silent}\n")
+        self.assertEqual(self.formats(), {"format 1"})
+        self.assertNotIn("a learner votes now", "".join(one.log() for one in self.stores))
+
+        self.stores[2].start()
+        self.wait_for_highest_level()
+        self.assertEqual(self.formats(), {"format 4"})
+        self.assertIn("\ntinykv_scheduler_format_level 4", self.scheduler.page("/metrics"))
+        self.add_store()
+        self.insist("store", "offline", silent)
+        self.wait_until(lambda: any("a learner votes now" in one.log() for one in self.stores))
+
+    def write(self, programs, name, is_over):
+        """Puts keys until the end. Returns the lines of their dump. No request may fail."""
+        ctl, lines = Ctl(programs / CTL, self.addresses), []
+        for i in itertools.takewhile(lambda _: not is_over.is_set(), itertools.count()):
+            pairs = [(f"{i % 10}-{name}-{i}-{j}", str(j)) for j in range(20)]
+            puts = "".join(f"put {key} {value}\n" for key, value in pairs)
+            done = ctl("--deadline=1m", "txn", typed=f"begin\n{puts}commit\n")
+            self.assertEqual(done.returncode, 0, done)
+            lines += [f"{key}\t{value}" for key, value in pairs]
+        return lines
+
+    def replace(self, server, programs):
+        server.process.terminate()
+        server.process.wait()
+        server.program = programs / server.program.name
+        server.start()
+        self.wait_until(
+            lambda: all(
+                peer["lag"] is not None and peer["lag"] < 20
+                for region in self.objects("region", "list")
+                for peer in region["peers"]
+            )
+        )
+        self.insist("doctor")
+
+    @unittest.skipUnless(OLD, "needs $TINYKV_OLD_PROGRAMS")
+    def test_a_cluster_of_30b629e_is_upgraded_under_load(self):
+        self.cluster.programs = old = Path(OLD)
+        self.begin(schedulers=3)
+        is_over = threading.Event()
+        self.addCleanup(is_over.set)
+        pool = ThreadPoolExecutor()
+        writers = [pool.submit(self.write, *one, is_over) for one in ((old, "o"), (BIN, "n"))]
+        *first, last = [*self.schedulers, *self.stores]
+        for number, server in enumerate(first, 1):
+            self.replace(server, BIN)
+            self.split(str(number))
+        self.wait_for_note(f"waits for store {last.id()}\n")
+        self.assertEqual(self.formats(), {"format 1"})
+        for programs in (old, BIN):  # There is a way back.
+            self.replace(self.stores[0], programs)
+        self.replace(last, BIN)
+        self.wait_for_highest_level()
+        is_over.set()
+        written = sorted(line for writer in writers for line in writer.result())
+        self.assertEqual(self.insist("dump").splitlines(), [*written, "a\t1"])
+
+        late = self.add_store()
+        self.wait_until(lambda: "does not support; upgrade its program" in late.log())
+        for server in (last, self.scheduler):
+            server.kill()
+            server.program = old / server.program.name
+            server.start()
+            self.assertEqual(server.process.wait(60), 1)
+            self.assertIn("has format 4", server.log())

@@ -1,0 +1,111 @@
+"""Runs the checks of ./tinykv lint: the house rules, clang-format and clang-tidy."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import PurePosixPath
+
+from tinykv.console import GREEN, RED, Failure, Step, colour, say
+from tinykv.files import listed
+from tinykv.gtest_report import FailedCase, Tally
+from tinykv.process import capture
+from tinykv.text import read_text
+from tinykv.workspace import Workspace
+from . import clang_tidy, rules
+from .source import Source
+
+CLANG_FORMAT = "clang-format-16"
+
+
+@dataclass(frozen=True)
+class Check:
+    """One check. `findings` returns a line for each problem."""
+
+    name: str
+    findings: Callable[[], list[str]]
+    program: str = ""  # The check is skipped if this is not installed.
+
+
+def run_checks(checks: list[Check]) -> Tally:
+    """Runs the checks. Each counts as a test case."""
+    total = Tally()
+    for check in checks:
+        if check.program and shutil.which(check.program) is None:
+            total.skipped.append(f"lint: {check.name}: {check.program} is not installed")
+            continue
+        findings = check.findings()
+        verdict = colour("ok", GREEN) if not findings else colour(f"{len(findings)} found", RED)
+        say(f"lint: {check.name}: {verdict}")
+        if findings:
+            total.failed.append(FailedCase(f"lint: {check.name}", "\n".join(findings)))
+        else:
+            total.passed += 1
+    return total
+
+
+def quick_checks(workspace: Workspace) -> list[Check]:
+    """Returns the house rules and the formatting, which take seconds. ./tinykv test runs them."""
+    files = sources(workspace)
+    read = [
+        Source(PurePosixPath(file), read_text(workspace.root / file, "replace"))
+        for file in files
+    ]
+
+    def findings_of(rule: rules.Rule) -> Callable[[], list[str]]:
+        return lambda: list(rule.check(workspace.root, read))
+
+    house = [Check(rule.name, findings_of(rule)) for rule in rules.RULES]
+    if not workspace.is_handout:
+        from tests.lint.import_cycles import cycles  # Hand-outs lack this module.
+
+        house.append(Check("Python's imports have no cycle", lambda: cycles(workspace.root)))
+    return [
+        *house,
+        Check("formatting", lambda: clang_format(workspace, files), CLANG_FORMAT),
+    ]
+
+
+def slow_checks(workspace: Workspace) -> list[Check]:
+    """Returns clang-tidy, which takes minutes in a new tree."""
+    files = sources(workspace)
+    return [Check("clang-tidy", lambda: analyse(workspace, files), clang_tidy.CLANG_TIDY)]
+
+
+def sources(workspace: Workspace) -> list[str]:
+    """Returns all C++ files of the project, relative to its root."""
+    return [name for name in listed(workspace, [".h", ".cc"]) if (workspace.root / name).is_file()]
+
+
+def fix_format(workspace: Workspace) -> None:
+    """Runs clang-format on all C++ files."""
+    if shutil.which(CLANG_FORMAT) is None:
+        raise Failure(f"--fix needs {CLANG_FORMAT}, because other versions format differently")
+    capture([CLANG_FORMAT, "-i", *sources(workspace)], cwd=workspace.root)
+
+
+def clang_format(workspace: Workspace, files: list[str]) -> list[str]:
+    """Returns a finding for each badly formatted file, at the first difference."""
+    if not files:
+        return []
+    command = [CLANG_FORMAT, "--dry-run", "-Werror", *files]
+    status, output = capture(command, cwd=workspace.root)
+    if status == 0:
+        return []
+    first: dict[str, str] = {}
+    for line in output.splitlines():
+        if ": error: " in line:
+            path, number = line.split(":")[:2]
+            finding = f"{path}:{number}: wrong format; run ./tinykv lint --fix"
+            first.setdefault(path, finding)
+    return list(first.values()) or [output]
+
+
+def analyse(workspace: Workspace, files: list[str], only_these: bool = False) -> list[str]:
+    """Runs clang-tidy on the files. With `only_these`, ignores findings in all other files."""
+    wanted = [workspace.root / file for file in files]
+    with Step("clang-tidy") as step:
+        outcome = clang_tidy.analyse(workspace, wanted, step.progress, only_these)
+        step.result(f"{outcome.analysed} files read, {outcome.unchanged} unchanged")
+    return outcome.findings

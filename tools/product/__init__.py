@@ -1,1 +1,0 @@
-"""Contains the commands of ./tinykv that hand-outs lack, each with its C++ and its tests."""

@@ -1,1 +1,0 @@
-"""Makes tests/ a package of tools/product. Users install only tinykv_client."""

@@ -1,1 +1,0 @@
-"""Tests the single modules of tools/product."""
