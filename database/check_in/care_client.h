@@ -14,7 +14,7 @@
 #include "common/env/wait_for.h"
 #include "proto/carepb.grpc.pb.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 class CareClient {
  public:
@@ -62,4 +62,4 @@ class CareClient {
   std::unique_ptr<Stub> stub_;
 };
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -12,7 +12,7 @@
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage2-raftkv/server/store_server.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 using kvrpcpb::StoreStatusResponse;
@@ -145,4 +145,4 @@ absl::StatusOr<StoreStart> AgreeOnStart(const ServerConfig::Cluster& cluster,
   }
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

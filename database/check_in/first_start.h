@@ -20,7 +20,7 @@
 #include "proto/kvrpcpb.pb.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 using MemberAnswers = std::map<StoreId, absl::StatusOr<kvrpcpb::StoreStatusResponse>>;
 
@@ -39,4 +39,4 @@ absl::StatusOr<raftstore::StoreStart> DecideJoin(uint64_t cluster_id, StoreId se
 absl::StatusOr<raftstore::StoreStart> AgreeOnStart(const ServerConfig::Cluster& cluster,
                                                    const Server& server);
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

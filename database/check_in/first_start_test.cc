@@ -4,7 +4,7 @@
 
 #include "stage2-raftkv/raft/bootstrap.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 // Member 1 has no data, and asks the other two.
@@ -81,4 +81,4 @@ TEST_F(FirstStart, AMemberJoinsOnlyIfItIsNoVoterYet) {
 }
 
 }  // namespace
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -6,7 +6,7 @@
 #include "database/recovery/rebuild.h"
 #include "stage2-raftkv/raftstore/region.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 constexpr Duration kOrphanInterval = std::chrono::seconds(5);
@@ -98,4 +98,4 @@ void ResolveOrphan(const carepb::Orphan& answer, raftstore::Store& store, Transp
                  .is_tombstone = true});
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -15,7 +15,7 @@
 #include "stage2-raftkv/raftstore/store.h"
 #include "stage3-multiraft/scheduler/region_tree.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 // OrphanFinder finds the orphans of a store. Thread-safety: safe.
 class OrphanFinder {
@@ -44,4 +44,4 @@ std::optional<carepb::Orphan> AnswerOrphan(carepb::Orphan orphan,
 // Acts on the scheduler's answer.
 void ResolveOrphan(const carepb::Orphan& answer, raftstore::Store& store, Transport& transport);
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

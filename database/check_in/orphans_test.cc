@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 // The orphan is peer 11 of region 1, which had the keys from "c" to "m" in version 5.
@@ -56,4 +56,4 @@ TEST_F(OrphansTest, AMemberOfTheMergedRegionKeepsItsData) {
 }
 
 }  // namespace
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -8,7 +8,7 @@
 #include "common/base/status.h"
 #include "common/env/small_file.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 uint64_t ChecksumOf(std::string_view bytes) {
@@ -88,4 +88,4 @@ Duration RecordFile::waiting_time() const {
   return saving_since_ ? clock_.Now() - *saving_since_ : Duration(0);
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

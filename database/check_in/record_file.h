@@ -15,7 +15,7 @@
 #include "common/env/file_system.h"
 #include "proto/carepb.pb.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 class RecordFile {
  public:
@@ -56,4 +56,4 @@ class RecordFile {
   uint64_t saves_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

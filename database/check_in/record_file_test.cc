@@ -5,7 +5,7 @@
 #include "graders/sim/sim_clock.h"
 #include "graders/sim/sim_file_system.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 // Otherwise the store would be taken for an old copy.
@@ -51,4 +51,4 @@ TEST(RecordFile, TakesTheSchedulersCountAfterDamage) {
 }
 
 }  // namespace
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -13,7 +13,7 @@
 #include "database/recovery/rebuild.h"
 #include "stage3-multiraft/scheduler/cluster_summary.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 using scheduler::Answer;
@@ -470,4 +470,4 @@ asio::awaitable<void> Registrar::Work() {
   }
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -19,7 +19,7 @@
 #include "database/health/agreed_clock.h"
 #include "stage3-multiraft/scheduler/service/scheduler.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 class Registrar {
  public:
@@ -103,4 +103,4 @@ class Registrar {
   std::atomic<uint32_t> active_level_ = 1;
 };
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -6,7 +6,7 @@
 
 #include "common/base/strings.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 // After this time, the other stores have checked in, too, unless they are of an older version.
@@ -315,4 +315,4 @@ const Roster::Entry* Roster::FindSuccessor(const scheduler::StoreInfo& store, Du
   return nullptr;
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -19,7 +19,7 @@
 #include "proto/carepb.pb.h"
 #include "stage3-multiraft/scheduler/store_table.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 struct Judgement {
   scheduler::StoreHealth health = {};
@@ -94,4 +94,4 @@ class Roster {
   std::map<StoreId, CopyDate> old_copies_;
 };
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

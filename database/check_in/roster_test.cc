@@ -4,7 +4,7 @@
 
 #include "common/base/text_test_util.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 using std::chrono::seconds;
@@ -212,4 +212,4 @@ TEST(FormatLevel, RisesInTwoStepsWhenAllServersAllowIt) {
 }
 
 }  // namespace
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -5,7 +5,7 @@
 
 #include "common/base/status.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 constexpr Duration kQuestionInterval = std::chrono::seconds(1);
@@ -72,4 +72,4 @@ absl::Status SchedulerProbe::Ask() {
              rangepb::DeletionResponse());
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

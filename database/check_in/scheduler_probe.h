@@ -12,7 +12,7 @@
 #include "common/client/txn/timestamp_client.h"
 #include "database/client/cluster_caller.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 class SchedulerProbe {
  public:
@@ -41,4 +41,4 @@ class SchedulerProbe {
   const std::unique_ptr<Executor> thread_ = MakeThreadExecutor({.name = "scheduler-probe"});
 };
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -8,7 +8,7 @@
 #include "database/upgrades/format_level.h"
 #include "stage2-raftkv/raftstore/region.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 StoreCheck::StoreCheck(FileSystem& disk, std::string directory, const Clock& clock,
                        std::string address, bool has_transactions)
@@ -132,4 +132,4 @@ int64_t StoreCheck::EpochMillis() const {
   return clock_.UnixMillis() - clock_.Now() / std::chrono::milliseconds(1);
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

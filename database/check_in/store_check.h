@@ -18,7 +18,7 @@
 #include "proto/raft_serverpb.pb.h"
 #include "stage2-raftkv/raftstore/store.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 class StoreCheck {
  public:
@@ -49,7 +49,7 @@ class StoreCheck {
   bool awaits_copies() const { return awaits_copies_; }
   bool is_offline() const { return is_offline_; }
   uint32_t format_level() const { return active_level_; }
-  // See StoreCare.
+  // See StoreHooks.
   absl::Status CheckFormatLevel(uint32_t level, std::string_view feature) const;
   // Returns whether the scheduler has accepted the date, which has not jumped since.
   bool TrustsClock() const;
@@ -85,4 +85,4 @@ inline constexpr Duration kCheckInInterval = std::chrono::seconds(1);
 // The store asks again after this time if others may be waiting for it.
 inline constexpr Duration kHurriedInterval = std::chrono::milliseconds(200);
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

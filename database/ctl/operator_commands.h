@@ -77,7 +77,7 @@ ExitCode RunCompletion(Session& session, const Arguments& arguments);
 // Makes a call of carepb.proto to the leading scheduler. Errors: those of AskScheduler().
 template <typename Request, typename Response>
 absl::StatusOr<Response> AskRegistrar(const Session& session,
-                                      care::CareClient::Method<Request, Response> method,
+                                      control::CareClient::Method<Request, Response> method,
                                       const Request& request) {
   TKV_ASSIGN_OR_RETURN(const auto scheduler, SchedulerConnection::Open(session.options));
   // This call is repeated until it has found the leader.
@@ -85,7 +85,7 @@ absl::StatusOr<Response> AskRegistrar(const Session& session,
       InlineExecutor(),
       scheduler->Call(&SchedulerRpcs::IsBootstrapped, schedulerpb::IsBootstrappedRequest()));
   TKV_RETURN_IF_ERROR(ExplainError(session, found.status()));
-  return care::CareClient(session.options).Ask(*scheduler, method, request);
+  return control::CareClient(session.options).Ask(*scheduler, method, request);
 }
 
 }  // namespace tinykv::ctl

@@ -10,7 +10,7 @@
 namespace tinykv::ctl {
 namespace {
 
-using care::Finding;
+using control::Finding;
 
 constexpr Duration kPassingTime = std::chrono::milliseconds(700);
 constexpr int kLooksMax = 4;
@@ -36,7 +36,7 @@ absl::StatusOr<Evidence> GatherPatiently(const Session& session) {
 ExitCode RunDoctor(Session& session, const Arguments& /*arguments*/) {
   const absl::StatusOr<Evidence> evidence = GatherPatiently(session);
   if (!evidence.ok()) return session.Fail(evidence.status());
-  const care::Diagnosis diagnosis = DiagnoseCluster(*evidence);
+  const control::Diagnosis diagnosis = DiagnoseCluster(*evidence);
   const std::vector<Finding> findings = diagnosis.Findings();
   for (const Finding& one : findings) {
     if (session.json) {
@@ -46,7 +46,7 @@ ExitCode RunDoctor(Session& session, const Arguments& /*arguments*/) {
            {"is_outage", one.is_outage()},
            {"server", one.server.Name()},
            {"cause", one.rule().name},
-           {"state", one.server.id == 0 ? "" : care::NameOf(diagnosis.StateOf(one.server))}});
+           {"state", one.server.id == 0 ? "" : control::NameOf(diagnosis.StateOf(one.server))}});
     } else {
       const char* kind = one.is_note() ? "note:    " : "warning: ";
       session.out << (one.is_outage() ? "outage:  " : kind) << one.problem
@@ -64,12 +64,12 @@ ExitCode RunCanStop(Session& session, const Arguments& arguments) {
   if (evidence->health.empty() && !evidence->cluster.stores.empty()) {
     return session.Fail(evidence->cluster.stores.front().error);  // No server has answered.
   }
-  std::set<care::ServerId> stopping;
+  std::set<control::ServerId> stopping;
   std::vector<std::string> names;
   for (const std::string& name : arguments.servers) {
     const auto servers = FindServers(*evidence, name);
     if (!servers.ok()) return session.Fail(servers.status());
-    for (const care::ServerId server : *servers) {
+    for (const control::ServerId server : *servers) {
       if (stopping.insert(server).second) names.push_back(server.Name());
     }
   }
@@ -92,7 +92,7 @@ std::string ExplainOutage(const Session& session) {
   if (!evidence.ok()) return "";
   const std::vector<Finding> findings = DiagnoseCluster(*evidence).Findings();
   if (findings.empty() || !findings.front().is_outage()) return "";
-  if (findings.front().cause == care::Cause::kNoStore) return "";  // The error says this, too.
+  if (findings.front().cause == control::Cause::kNoStore) return "";  // The error says this, too.
   return findings.front().problem + "; tinykv-ctl doctor says what to do";
 }
 

@@ -31,17 +31,17 @@ ClientOptions ShareOfTime(const Session& session, int percent, Addresses address
 
 absl::StatusOr<carepb::HealthReport> AskForHealth(const Session& session,
                                                   const std::string& address, int percent) {
-  return care::CareClient(ShareOfTime(session, percent))
-      .Ask(address, &care::CareClient::Stub::GetHealth, carepb::HealthRequest());
+  return control::CareClient(ShareOfTime(session, percent))
+      .Ask(address, &control::CareClient::Stub::GetHealth, carepb::HealthRequest());
 }
 
 // Returns the addresses of the living members of the scheduler, that of the leader first.
-Addresses LivingMembers(const care::HealthMap& servers) {
+Addresses LivingMembers(const control::HealthMap& servers) {
   Addresses found;
   Addresses stalled;  // A call to one of these may take all the time.
   for (const auto& [server, health] : servers) {
     if (!server.is_scheduler) continue;
-    Addresses& list = care::StateOf(health) == care::State::kStalled ? stalled : found;
+    Addresses& list = control::StateOf(health) == control::State::kStalled ? stalled : found;
     list.insert(health.leads() ? list.begin() : list.end(), health.server().address());
   }
   found.insert(found.end(), stalled.begin(), stalled.end());
@@ -55,14 +55,14 @@ bool HasAnswer(const ClusterStatus& servers) {
 
 void GatherHealth(const Session& session, const ClusterStatus& servers, bool are_schedulers,
                   Evidence& evidence) {
-  care::HealthMap& known = evidence.health;
+  control::HealthMap& known = evidence.health;
   int asked = 0;
   for (const StoreCondition& one : servers.stores) {
-    const care::ServerId server = {are_schedulers, one.store_id};
+    const control::ServerId server = {are_schedulers, one.store_id};
     if (!one.error.ok()) continue;
     if (++asked <= kWitnesses || !known.contains(server)) {
       const auto report = AskForHealth(session, one.address, 30);
-      if (report.ok()) care::AddReport(*report, known);
+      if (report.ok()) control::AddReport(*report, known);
       // An older server has no more to tell.
       if (!known.contains(server) && !absl::IsUnimplemented(report.status()))
         evidence.later_error.Update(report.status());
@@ -75,7 +75,7 @@ void GatherHealth(const Session& session, const ClusterStatus& servers, bool are
   for (const StoreCondition& one : servers.stores) {
     if (!known.empty() || ++asked > kWitnesses) return;
     if (const auto report = AskForHealth(session, one.address, 20); report.ok())
-      care::AddReport(*report, known);
+      control::AddReport(*report, known);
   }
 }
 
@@ -88,8 +88,9 @@ absl::Status AskLeadingScheduler(const Session& session, Evidence& evidence) {
   TKV_ASSIGN_OR_RETURN(const auto config, AskScheduler(session, &SchedulerRpcs::GetClusterConfig,
                                                        schedulerpb::GetClusterConfigRequest()));
   evidence.replicas = static_cast<int>(config.cluster().max_peer_count());
-  TKV_ASSIGN_OR_RETURN(evidence.registrar, AskRegistrar(session, &care::CareClient::Stub::Examine,
-                                                        carepb::ExamineRequest()));
+  TKV_ASSIGN_OR_RETURN(
+      evidence.registrar,
+      AskRegistrar(session, &control::CareClient::Stub::Examine, carepb::ExamineRequest()));
   evidence.blocking_hold = DescribeBlockingHold(session);
   TKV_ASSIGN_OR_RETURN(evidence.late_backups, DescribeLateBackups(session));
   return absl::OkStatus();
@@ -220,7 +221,7 @@ absl::StatusOr<Evidence> GatherEvidence(const Session& session) {
 std::vector<metapb::Region> MissingKeys(const ClusterStatus& cluster) {
   std::vector<metapb::Region> known;
   for (const RegionLeader& region : cluster.regions) known.push_back(region.region);
-  return care::Without(metapb::Region(), known);
+  return control::Without(metapb::Region(), known);
 }
 
 }  // namespace tinykv::ctl

@@ -16,7 +16,7 @@ struct Evidence {
   ClusterStatus cluster = {};
   ClusterStatus members = {};  // the Raft group of the scheduler; empty if it is unknown
   // This has each server that has answered, or that another one has just heard.
-  care::HealthMap health = {};
+  control::HealthMap health = {};
 
   bool has_scheduler = false;
   absl::Status scheduler_error = {};  // the result of CheckScheduler()

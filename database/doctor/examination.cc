@@ -15,9 +15,9 @@
 namespace tinykv::ctl {
 namespace {
 
-using care::Cause;
-using care::Finding;
-using care::ServerId;
+using control::Cause;
+using control::Finding;
+using control::ServerId;
 
 constexpr size_t kKeyColumns = 24;
 constexpr size_t kLocationParts = 4;
@@ -29,13 +29,13 @@ std::string NamesOfStores(const std::set<StoreId>& stores) {
 bool FailsInTls(const StoreCondition& server) { return IsCertain(TlsFailureOf(server.error)); }
 
 Finding AboutCluster(Cause cause, std::string problem, std::string_view detail = {}) {
-  return care::MakeFinding(cause, {}, std::move(problem), detail);
+  return control::MakeFinding(cause, {}, std::move(problem), detail);
 }
 
 // A server with which TLS fails is running, so starting or recovering it would not help.
 Finding AboutFailedCall(const absl::Status& error, Cause cause, ServerId server,
                         std::string problem, std::string_view detail = {}) {
-  Finding finding = care::MakeFinding(cause, {server}, std::move(problem), detail);
+  Finding finding = control::MakeFinding(cause, {server}, std::move(problem), detail);
   if (const std::string tls = AdviceOnTls(error); !tls.empty())
     finding.remedy = IsCertain(TlsFailureOf(error)) ? tls : tls + ". Otherwise, " + finding.remedy;
   return finding;
@@ -43,7 +43,7 @@ Finding AboutFailedCall(const absl::Status& error, Cause cause, ServerId server,
 
 bool HasSignOfLife(const Evidence& evidence, ServerId server) {
   for (const carepb::Problem& problem : evidence.registrar.problems()) {
-    const Finding one = care::FindingOf(problem);
+    const Finding one = control::FindingOf(problem);
     if (one.cause == Cause::kOldCopy && one.server == server) return false;  // It is ending.
   }
   const auto& present = evidence.registrar.stores();
@@ -102,7 +102,7 @@ class Examination {
  public:
   explicit Examination(const Evidence& evidence) : evidence_(evidence) {}
 
-  care::Diagnosis Run() && {
+  control::Diagnosis Run() && {
     ExamineScheduler();
     ExamineMembers();
     ExamineStores();
@@ -182,12 +182,12 @@ class Examination {
     for (const auto& [name, problem] : evidence_.late_backups)
       diagnosis_.Add(AboutCluster(Cause::kLateBackup, problem, name));
     const carepb::ExamineResponse& known = evidence_.registrar;
-    if (!known.has_level() || known.level().active() >= care::kFormatLevelMax) return;
+    if (!known.has_level() || known.level().active() >= control::kFormatLevelMax) return;
     const std::string waits_for = absl::StrJoin(known.level_waits_for(), ", ");
     diagnosis_.Add(AboutCluster(
         Cause::kFormatLevel,
         Concat("the format level is ", std::max(known.level().active(), 1U), " of ",
-               care::kFormatLevelMax, waits_for.empty() ? "" : ", and waits for ", waits_for),
+               control::kFormatLevelMax, waits_for.empty() ? "" : ", and waits for ", waits_for),
         waits_for.empty() ? "wait some seconds" : "start and upgrade all servers"));
   }
 
@@ -212,7 +212,7 @@ class Examination {
     const ServerId server = {.is_scheduler = true, .id = member};
     const auto there = std::ranges::find(all, server.id, &StoreCondition::store_id);
     const auto add = [&](Cause cause, const char* problem) {
-      diagnosis_.Add(care::MakeFinding(
+      diagnosis_.Add(control::MakeFinding(
           cause, {server}, Concat("member ", server.id, " of the scheduler ", problem)));
     };
     const bool is_listed = there != all.end();
@@ -253,7 +253,7 @@ class Examination {
       if (evidence_.stores.empty() ||
           std::ranges::count(evidence_.stores, id, &metapb::Store::id) > 0)
         continue;
-      diagnosis_.Add(care::MakeFinding(
+      diagnosis_.Add(control::MakeFinding(
           Cause::kSilent, {{.id = id}},
           Concat("store ", id, " has peers, but the scheduler does not know it")));
     }
@@ -300,7 +300,7 @@ class Examination {
   bool IsOutOfReach(const StoreCondition& store) const {
     const auto health = evidence_.health.find({.id = store.store_id});
     if (store.error.ok() || health == evidence_.health.end()) return false;
-    return care::CanServe(care::StateOf(health->second));
+    return control::CanServe(control::StateOf(health->second));
   }
 
   // Returns the stores on which a region lacks a working peer, as far as that is known.
@@ -327,7 +327,7 @@ class Examination {
     if (!evidence_.scheduler_error.ok() || !evidence_.later_error.ok()) return "";
     if (dead_.empty() || OldCopyToAccept(evidence_) != 0) return "";
     const auto is_replaced = [this](StoreId id) {
-      return diagnosis_.StateOf({.id = id}) == care::State::kReplaced;
+      return diagnosis_.StateOf({.id = id}) == control::State::kReplaced;
     };
     if (std::ranges::any_of(dead_, is_replaced)) {
       return ". Other stores have their addresses, so look for their disks first. Only if these "
@@ -371,7 +371,7 @@ class Examination {
     }
     const auto leader = evidence_.health.find({.id = region.store_id});
     if (has_scheduler && leader != evidence_.health.end() &&
-        !care::CanServe(care::StateOf(leader->second))) {
+        !control::CanServe(control::StateOf(leader->second))) {
       return AboutCluster(Cause::kUnservedRegions,
                           Concat("a leader that cannot serve, on store ", region.store_id));
     }
@@ -456,14 +456,14 @@ class Examination {
   const Evidence& evidence_;
   const ClusterStatus& cluster_ = evidence_.cluster;
   const std::set<StoreId> dead_ = DeadStores();
-  care::Diagnosis diagnosis_{
+  control::Diagnosis diagnosis_{
       evidence_.health,
       {evidence_.registrar.problems().begin(), evidence_.registrar.problems().end()}};
 };
 
 }  // namespace
 
-care::Diagnosis DiagnoseCluster(const Evidence& evidence) { return Examination(evidence).Run(); }
+control::Diagnosis DiagnoseCluster(const Evidence& evidence) { return Examination(evidence).Run(); }
 
 std::string AdviceOn(const Finding& finding, const Evidence& evidence) {
   return finding.Advice(finding.rule().loss.empty() ? "" : WayOut(evidence, finding.server));

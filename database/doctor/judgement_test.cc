@@ -16,9 +16,9 @@
 namespace tinykv::ctl {
 namespace {
 
-using care::Cause;
-using care::Finding;
-using care::ServerId;
+using control::Cause;
+using control::Finding;
+using control::ServerId;
 using Ids = std::initializer_list<uint64_t>;
 
 std::string AddressOfServer(ServerId server) {
@@ -108,7 +108,7 @@ struct Scene : Evidence {
   // and so does a changed copy of each of the silent ones.
   void Judge(Ids silent, const std::function<void(carepb::CheckInRequest&)>& change,
              uint64_t peers = 1) {
-    care::Roster roster({}, Duration(0));
+    control::Roster roster({}, Duration(0));
     const auto request_of = [](uint64_t id) {
       carepb::CheckInRequest request;
       request.set_store_id(id);
@@ -132,7 +132,7 @@ struct Scene : Evidence {
       info.record.set_id(id);
       info.record.set_address(AddressOfServer({false, id}));
       info.stats.set_store_id(id);
-      *registrar.add_problems() = care::ProblemOf(roster.Judge(info, now).finding);
+      *registrar.add_problems() = control::ProblemOf(roster.Judge(info, now).finding);
     }
   }
   void Silence(Ids ids, uint64_t peers = 1) {
@@ -163,7 +163,8 @@ struct Scene : Evidence {
     }
   }
   void Tell(Cause cause, uint64_t store) {
-    *registrar.add_problems() = care::ProblemOf(care::MakeFinding(cause, {{.id = store}}, "text"));
+    *registrar.add_problems() =
+        control::ProblemOf(control::MakeFinding(cause, {{.id = store}}, "text"));
   }
 
   // Returns the advice about a server, or with the id 0 that about the cluster.
@@ -389,7 +390,7 @@ TEST(Doctor, FindsEachRowOfTheTableAndNothingElse) {
     }
   }
   for (int row = 0; row <= static_cast<int>(kUnevenZones); ++row)
-    EXPECT_TRUE(covered.contains(Cause(row))) << care::RuleOf(Cause(row)).remedy;
+    EXPECT_TRUE(covered.contains(Cause(row))) << control::RuleOf(Cause(row)).remedy;
 }
 
 TEST(Doctor, AdvisesNothingThatLosesDataWhileADiskMayOnlyBeUnmounted) {

@@ -14,8 +14,8 @@
 namespace tinykv::ctl {
 namespace {
 
-using care::ServerId;
-using care::State;
+using control::ServerId;
+using control::State;
 using Leaving = std::map<ServerId, State>;  // with the state that the others must match
 
 // Waiting is cheap, and an outage is not. So a shorter wait than for a finding is a reason.
@@ -31,14 +31,14 @@ State FitnessOf(const Evidence& evidence, ServerId server) {
   if (health == evidence.health.end()) {
     // It may work beyond a partition, unless the scheduler misses it, too.
     const auto& problems = evidence.registrar.problems();
-    const State state = care::Diagnosis({}, {problems.begin(), problems.end()}).StateOf(server);
+    const State state = control::Diagnosis({}, {problems.begin(), problems.end()}).StateOf(server);
     return state >= State::kStopped ? state : State::kServing;
   }
   State state = State::kServing;
-  for (const care::Symptom& one : care::SymptomsOf(health->second)) {
-    if (one.cause == care::Cause::kHungDisk) return State::kStopped;
+  for (const control::Symptom& one : control::SymptomsOf(health->second)) {
+    if (one.cause == control::Cause::kHungDisk) return State::kStopped;
     // Such a symptom concerns only the regions that it shares with the other server.
-    if (one.other.id == 0) state = std::max(state, care::RuleOf(one.cause).state);
+    if (one.other.id == 0) state = std::max(state, control::RuleOf(one.cause).state);
   }
   // A stalled server may still store the entries of another leader.
   const auto is_followed = [&](const RegionLeader& led) {
@@ -54,8 +54,8 @@ std::string WhyUnreliable(const Evidence& evidence, ServerId server, const Regio
                           State needed, const Leaving& leaving) {
   // If a link fails in both directions, it explains what the server lacks from the other end.
   const auto is_cut_from = [&](StoreId id) {
-    return care::FindBrokenLink(evidence.health, server, {server.is_scheduler, id}) != nullptr &&
-           care::FindBrokenLink(evidence.health, {server.is_scheduler, id}, server) != nullptr;
+    return control::FindBrokenLink(evidence.health, server, {server.is_scheduler, id}) != nullptr &&
+           control::FindBrokenLink(evidence.health, {server.is_scheduler, id}, server) != nullptr;
   };
   if (const auto found = evidence.health.find(server); found != evidence.health.end()) {
     carepb::Health health = found->second;
@@ -63,13 +63,13 @@ std::string WhyUnreliable(const Evidence& evidence, ServerId server, const Regio
     for (const carepb::Wait& wait : found->second.waits()) {
       if (!is_cut_from(wait.leader())) *health.add_waits() = wait;
     }
-    if (care::StateOf(health) > needed) return care::WorstSymptomOf(health).text;
+    if (control::StateOf(health) > needed) return control::WorstSymptomOf(health).text;
     for (const carepb::Wait& wait : health.waits()) {
       // The leader counts on this replica only when it has advanced, whatever it waits for.
       const bool is_queued = wait.others_advance() && wait.region() != region.region_id;
       const bool is_doubtful = wait.waited_ms() >= kDoubtfulWaitMillis && !is_queued;
       const bool is_matched = wait.leader() == 0 && needed == State::kStalled;
-      if (!is_matched && (is_doubtful || care::StandsStill(wait))) return "lags behind";
+      if (!is_matched && (is_doubtful || control::StandsStill(wait))) return "lags behind";
     }
     // A handover ends a stall, but not its cause, such as a link that only a leader would use.
     const auto is_innocent = [&](const auto& one) {
@@ -77,7 +77,7 @@ std::string WhyUnreliable(const Evidence& evidence, ServerId server, const Regio
       return one.second == State::kServing && known != evidence.health.end() &&
              !known->second.was_stalled();
     };
-    if (health.was_stalled() && std::ranges::none_of(found->second.waits(), care::StandsStill) &&
+    if (health.was_stalled() && std::ranges::none_of(found->second.waits(), control::StandsStill) &&
         std::ranges::all_of(leaving, is_innocent))
       return "was stalled a moment ago";
   }
@@ -122,9 +122,9 @@ std::string WhyWorse(const Evidence& evidence, const RegionLeader& region, bool 
   // One of the remaining servers must reach enough others to lead.
   for (const ServerId leader : left) {
     const auto is_connected = [&](ServerId other) {
-      const bool is_cut = care::FindBrokenLink(evidence.health, leader, other) != nullptr;
+      const bool is_cut = control::FindBrokenLink(evidence.health, leader, other) != nullptr;
       if (is_cut) troubles.insert(Concat(leader.Name(), " cannot reach ", other.Name()));
-      return !is_cut && care::FindBrokenLink(evidence.health, other, leader) == nullptr;
+      return !is_cut && control::FindBrokenLink(evidence.health, other, leader) == nullptr;
     };
     if (2 * std::ranges::count_if(left, is_connected) <= voters) continue;
     const bool ends_writes = needed < State::kFailing && HaveSpace(evidence, all, voters) &&

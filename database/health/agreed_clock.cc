@@ -7,7 +7,7 @@
 
 #include "database/health/symptoms.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 constexpr size_t kVotesMax = 1000;
@@ -60,4 +60,4 @@ int64_t AgreedClock::EpochOf(int64_t unix_ms) const {
   return unix_ms - Now() / std::chrono::milliseconds(1);
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

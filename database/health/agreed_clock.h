@@ -13,7 +13,7 @@
 #include "common/env/clock.h"
 #include "database/health/causes.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 class AgreedClock final : public Clock {
  public:
@@ -47,4 +47,4 @@ class AgreedClock final : public Clock {
   bool is_disputed_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 class AgreedClockTest : public testing::Test, public Clock {
@@ -51,4 +51,4 @@ TEST_F(AgreedClockTest, AMinorityChangesNothing) {
 }
 
 }  // namespace
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -6,7 +6,7 @@
 #include "absl/strings/str_replace.h"
 #include "common/base/strings.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 // The table needs these short names.
@@ -247,4 +247,4 @@ Finding FindingOf(const carepb::Problem& problem) {
           rule.loss.empty() ? problem.remedy() : std::string(rule.remedy)};
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -10,7 +10,7 @@
 
 #include "proto/carepb.pb.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 // ServerId tells the stores and the members of the scheduler apart. They may have equal numbers.
 struct ServerId {
@@ -182,4 +182,4 @@ Finding MakeFinding(Cause cause, const Subject& subject, std::string problem,
 carepb::Problem ProblemOf(const Finding& finding);
 Finding FindingOf(const carepb::Problem& problem);
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -7,7 +7,7 @@
 
 #include "common/base/strings.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 void AddOwnFindings(ServerId server, const carepb::Health& health, std::vector<Finding>& found) {
@@ -169,4 +169,4 @@ std::vector<Finding> Diagnosis::Findings() const {
   return found;
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -9,7 +9,7 @@
 
 #include "database/health/symptoms.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 class Diagnosis {
  public:
@@ -39,4 +39,4 @@ void AddReport(const carepb::HealthReport& report, HealthMap& servers);
 // Returns null unless the last greeting from one server to the other has failed.
 const carepb::BrokenLink* FindBrokenLink(const HealthMap& servers, ServerId from, ServerId to);
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

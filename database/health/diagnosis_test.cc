@@ -4,7 +4,7 @@
 
 #include "database/health/facts.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 class DiagnosisTest : public testing::Test {
@@ -75,4 +75,4 @@ TEST_F(DiagnosisTest, ResourcesAreReportedBeforeTheyRunOut) {
 }
 
 }  // namespace
-}  // namespace tinykv::care
+}  // namespace tinykv::control

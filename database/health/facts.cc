@@ -4,7 +4,7 @@
 #include <chrono>
 #include <vector>
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 using carepb::Wait;
@@ -124,4 +124,4 @@ bool IsStalled(const carepb::Health& health) {
   return std::ranges::any_of(health.waits(), StandsStill) || FailsMostStores(health);
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -8,7 +8,7 @@
 #include "common/env/clock.h"
 #include "database/health/symptoms.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 struct Facts {
   static constexpr Duration kNever = Duration::min() / 2;
@@ -36,4 +36,4 @@ carepb::Health JudgeHealth(const Facts& facts, const HealthMap& others,
 // Returns whether work that depends on this server makes no progress.
 bool IsStalled(const carepb::Health& health);
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

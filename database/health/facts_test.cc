@@ -4,7 +4,7 @@
 
 #include <chrono>
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 using carepb::Wait;
@@ -158,4 +158,4 @@ TEST_F(JudgeHealthTest, ALeadingSchedulerIsUnfitIfMostStoresLackItsAnswers) {
 }
 
 }  // namespace
-}  // namespace tinykv::care
+}  // namespace tinykv::control

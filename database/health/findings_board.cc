@@ -5,7 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 void FindingsBoard::SetProblems(std::vector<carepb::Problem> problems) {
   MutexLock lock(mutex_);
@@ -73,4 +73,4 @@ Diagnosis FindingsBoard::DiagnosisOf(const carepb::HealthReport& report) const {
   return diagnosis;
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

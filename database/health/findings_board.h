@@ -14,7 +14,7 @@
 #include "common/base/mutex.h"
 #include "database/health/diagnosis.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 class FindingsBoard {
  public:
@@ -40,4 +40,4 @@ class FindingsBoard {
   std::map<std::string, double> backup_lags_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

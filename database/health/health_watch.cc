@@ -9,7 +9,7 @@
 #include "common/transport/grpc_transport.h"
 #include "stage2-raftkv/raftstore/extras/handover.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 constexpr Duration kRoundInterval = std::chrono::seconds(1);
@@ -244,4 +244,4 @@ void HealthWatch::HandOver(const std::map<StoreId, int>& successors, const std::
                {{"regions", result.handed_over}, {"because_it", why}});
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

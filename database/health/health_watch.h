@@ -24,7 +24,7 @@
 #include "database/health/self_check.h"
 #include "database/health/waits.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 class HealthWatch {
  public:
@@ -98,4 +98,4 @@ class HealthWatch {
   std::unique_ptr<Executor> rounds_ = MakeThreadExecutor({.name = "health"});
 };
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -11,7 +11,7 @@
 #include "common/client/tls_failure.h"
 #include "proto/carepb.grpc.pb.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 constexpr Duration kGreetingTimeout = std::chrono::milliseconds(1900);
@@ -163,4 +163,4 @@ void Neighbours::OnAnswer(Link& link, absl::Status status) {
   answered_.NotifyAll();
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -13,7 +13,7 @@
 #include "common/client/client_options.h"
 #include "database/health/symptoms.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 class Neighbours {
  public:
@@ -63,4 +63,4 @@ class Neighbours {
   std::map<ServerId, Sign> signs_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

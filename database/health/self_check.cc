@@ -10,7 +10,7 @@
 #include "common/server/process_usage.h"
 #include "database/health/symptoms.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 constexpr Duration kProbeInterval = std::chrono::seconds(1);
@@ -108,4 +108,4 @@ carepb::Health HealthOfStore(const raftstore::Store& store, const std::string& d
   return health;
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -12,7 +12,7 @@
 #include "database/check_in/record_file.h"
 #include "stage2-raftkv/raftstore/store.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 class SelfCheck {
  public:
@@ -51,4 +51,4 @@ class SelfCheck {
 // Returns the part of the health that an open store knows by itself.
 carepb::Health HealthOfStore(const raftstore::Store& store, const std::string& directory);
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -7,7 +7,7 @@
 #include "common/base/status.h"
 #include "common/base/strings.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 // A sync that takes longer than this is slow, whatever the other disks do.
@@ -221,4 +221,4 @@ std::string SafeText(const absl::Status& status) {
   return Escape(MessageOf(status).substr(0, 300));
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

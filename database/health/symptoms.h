@@ -11,7 +11,7 @@
 #include "absl/status/status.h"
 #include "database/health/causes.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 // A server does not work if it, its disk or some of its work has stood still for this long.
 inline constexpr std::chrono::milliseconds kStallMax = std::chrono::seconds(5);
@@ -60,4 +60,4 @@ std::string ClockErrorText(int64_t lead_ms);
 // Returns the beginning of a message, as the valid UTF-8 that a field of a request needs.
 std::string SafeText(const absl::Status& status);
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -7,7 +7,7 @@
 #include "stage2-raftkv/raftstore/peer.h"
 #include "stage2-raftkv/raftstore/region.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 using carepb::Wait;
@@ -201,4 +201,4 @@ std::vector<Wait> ActorWaits::Look(Duration now) {
   return waits;
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

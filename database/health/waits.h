@@ -21,7 +21,7 @@ namespace tinykv {
 class GrpcTransport;
 }
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 // Backlog is one step of one replica that has not reached the index, or the round of heartbeats,
 // that it should have.
@@ -123,4 +123,4 @@ class ActorWaits {
   std::list<Actor> actors_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

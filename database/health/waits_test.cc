@@ -8,7 +8,7 @@
 
 #include "database/health/symptoms.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 class ReplicaWaitsTest : public testing::Test {
@@ -102,4 +102,4 @@ TEST(ActorWaits, OnlyAnActorThatTakesNoTaskWaits) {
 }
 
 }  // namespace
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -159,7 +159,7 @@ Answer<Response> ServeAtLevel(SchedulerParts parts, const char* feature,
                               Answer<Response> (*serve)(Leadership&, const Request&),
                               const Request& request) {
   if (parts.scheduler.leadership() != nullptr) {
-    TKV_CO_RETURN_IF_ERROR(parts.care.CheckFormatLevel(care::kLevelOfHistory, feature));
+    TKV_CO_RETURN_IF_ERROR(parts.hooks.CheckFormatLevel(control::kLevelOfHistory, feature));
   }
   co_return co_await parts.scheduler.Serve(serve, request);
 }

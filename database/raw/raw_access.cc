@@ -33,7 +33,7 @@ class RawKeyAccess final : public RawAccess {
       : RawAccess(parts),
         shared_(parts.store.client_storage()),
         limits_(RawLimitsOf(parts.config.limits)),
-        check_level_(std::bind_front(parts.check_level, care::kLevelOfRawKeys)),
+        check_level_(std::bind_front(parts.check_level, control::kLevelOfRawKeys)),
         sweeper_(raw_, parts.store.engines().kv, parts.region_to_sweep, /*has_transactions=*/true,
                  parts.monitor) {
     sweeper_.RunOn(*sweeping_, parts.trusts_clock);

@@ -15,7 +15,7 @@
 #include "stage3-multiraft/scheduler/service/pd_calls.h"
 #include "stage3-multiraft/server/bidi_stream.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 using ProtoField = google::protobuf::FieldDescriptor;
@@ -90,7 +90,7 @@ scheduler::Answer<std::optional<pdpb::QueryRegionResponse>> QueryRawRegions(
 
 }  // namespace
 
-void AddRawPort(const SchedulerCare::Parts& parts, uint64_t offset) {
+void AddRawPort(const SchedulerHooks::Parts& parts, uint64_t offset) {
   const auto translation = std::make_shared<UnaryCall::Translation>();
   translation->request = EncodeRequestKeys;
   translation->response = std::bind_front(ConvertResponse, offset);
@@ -111,4 +111,4 @@ void AddRawPort(const SchedulerCare::Parts& parts, uint64_t offset) {
   });
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -10,9 +10,9 @@
 
 #include "stage3-multiraft/server/hooks.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 // Adds the raw port, `offset` above the main one. All members must have the same offset.
-void AddRawPort(const SchedulerCare::Parts& parts, uint64_t offset);
+void AddRawPort(const SchedulerHooks::Parts& parts, uint64_t offset);
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -28,7 +28,7 @@ absl::StatusOr<raftstore::LoadedPeer> PeerOf(StoppedStore& store, const metapb::
 absl::Status ApplyLog(StoppedStore& store, const metapb::Region& region) {
   TKV_ASSIGN_OR_RETURN(const raftstore::Engines engines, store.engines());
   lsm::WriteBatch batch;
-  TKV_RETURN_IF_ERROR(care::AddUnapplied(engines, region.id(), batch));
+  TKV_RETURN_IF_ERROR(control::AddUnapplied(engines, region.id(), batch));
   return batch.empty() ? absl::OkStatus() : store.kv().Write({.sync = false}, batch);
 }
 
@@ -104,7 +104,7 @@ ExitCode RunDirectoryDump(Session& session, const Arguments& arguments) {
   StoppedStore store(arguments.directory);
   if (const absl::Status status = store.Open(); !status.ok())
     return FailWith(session, store, status);
-  for (const metapb::Region& gap : care::Without(metapb::Region(), store.regions())) {
+  for (const metapb::Region& gap : control::Without(metapb::Region(), store.regions())) {
     const auto [start, end] = KeysOf(store, gap);
     session.err << "note: this store lacks the keys " << RangeText(start, end, 60) << '\n';
   }

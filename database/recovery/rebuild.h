@@ -19,7 +19,7 @@
 #include "proto/kvrpcpb.pb.h"
 #include "stage2-raftkv/raftstore/engines.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 // Survivors has the peers of each store that is not lost.
 using Survivors = std::map<StoreId, std::vector<kvrpcpb::PeerStatus>>;
@@ -69,4 +69,4 @@ absl::Status AddUnapplied(raftstore::Engines engines, raftstore::RegionId region
 std::vector<metapb::Region> Without(const metapb::Region& keys,
                                     const std::vector<metapb::Region>& taken);
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -5,7 +5,7 @@
 #include "database/recovery/rebuild.h"
 #include "stage2-raftkv/raftstore/region.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 struct Copy {
@@ -197,4 +197,4 @@ std::map<StoreId, carepb::RebuildRequest> OrdersFor(const RebuildPlan& plan,
   return orders;
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

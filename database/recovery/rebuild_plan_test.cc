@@ -6,7 +6,7 @@
 #include "database/recovery/rebuild.h"
 #include "stage2-raftkv/raftstore/region.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 // Splits regions on five stores at random. Stores stop following at random times, and some are
@@ -192,4 +192,4 @@ TEST(RebuildPlan, ALearnerMakesNoMajorityButHasACopy) {
 }
 
 }  // namespace
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -11,7 +11,7 @@
 #include "stage3-multiraft/raftstore/change_peer.h"
 #include "stage3-multiraft/raftstore/split.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 bool Ends(const carepb::RebuildRequest& order, const raft_serverpb::RegionLocalState& local) {
@@ -104,4 +104,4 @@ absl::Status RebuildStore(raftstore::Engines engines, const carepb::RebuildReque
   return engines.kv.Write({.sync = true}, batch);
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

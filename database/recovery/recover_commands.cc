@@ -14,7 +14,7 @@
 namespace tinykv::ctl {
 namespace {
 
-using Stub = care::CareClient::Stub;
+using Stub = control::CareClient::Stub;
 
 constexpr Duration kRebuildTimeMax = std::chrono::minutes(2);
 
@@ -100,7 +100,7 @@ absl::StatusOr<bool> RecoverScheduler(Session& session, const Arguments& argumen
 struct Recovery {
   ClusterStatus cluster = {};
   std::map<StoreId, std::string> addresses = {};  // of the stores that are left
-  care::RebuildPlan plan = {};
+  control::RebuildPlan plan = {};
   uint64_t version = 0;  // of the new regions
 };
 
@@ -128,7 +128,7 @@ absl::StatusOr<Recovery> PlanRecovery(const Session& session, const std::set<Sto
       recovery.addresses[store.id()] = store.address();
   }
   TKV_ASSIGN_OR_RETURN(recovery.cluster, ReadSurvivors(session, recovery));
-  care::Survivors survivors;
+  control::Survivors survivors;
   for (const StoreCondition& store : recovery.cluster.stores) {
     if (!TroubleOf(store).empty()) continue;
     if (lost.contains(store.store_id))
@@ -148,12 +148,12 @@ absl::StatusOr<Recovery> PlanRecovery(const Session& session, const std::set<Sto
     if (was_removed || lost.contains(id) || survivors.contains(id)) continue;
     return FailedPrecondition("store ", id, " does not work either; start it, or name it as lost");
   }
-  recovery.version += care::kVersionMargin;
-  TKV_ASSIGN_OR_RETURN(recovery.plan, care::PlanRebuild(survivors));
+  recovery.version += control::kVersionMargin;
+  TKV_ASSIGN_OR_RETURN(recovery.plan, control::PlanRebuild(survivors));
   return recovery;
 }
 
-std::string LossText(const care::RebuildPlan& plan) {
+std::string LossText(const control::RebuildPlan& plan) {
   std::string text;
   for (const auto& [keys, store, source] : plan.pieces) {
     text += Concat("  ", RangeText(keys.start_key(), keys.end_key(), 60), ": ",
@@ -180,7 +180,7 @@ absl::Status SendOrders(const Session& session, const Recovery& recovery,
   };
   std::vector<uint64_t> begun;
   const std::vector<uint64_t> ids(numbers.ids().begin(), numbers.ids().end());
-  for (auto& [store, order] : care::OrdersFor(recovery.plan, ids, recovery.version)) {
+  for (auto& [store, order] : control::OrdersFor(recovery.plan, ids, recovery.version)) {
     for (metapb::Region& region : *order.mutable_begun()) {
       begun.push_back(region.id());
       region.set_start_key(bound(region.start_key()));
@@ -188,7 +188,7 @@ absl::Status SendOrders(const Session& session, const Recovery& recovery,
     }
     order.mutable_store()->set_cluster_id(ClusterIdOf(recovery.cluster));
     order.mutable_store()->set_store_id(store);
-    TKV_RETURN_IF_ERROR(care::CareClient(session.options)
+    TKV_RETURN_IF_ERROR(control::CareClient(session.options)
                             .Ask(recovery.addresses.at(store), &Stub::Rebuild, order)
                             .status());
   }
@@ -225,7 +225,7 @@ absl::StatusOr<bool> RecoverStores(Session& session, const Arguments& arguments)
   carepb::RecoverRequest request;
   request.mutable_lost_stores()->Add(lost.begin(), lost.end());
   request.set_ids(static_cast<uint32_t>(2 * recovery.plan.pieces.size()));
-  if (std::cmp_less_equal(recovery.plan.pieces.size(), care::kRebuiltRangesMax)) {
+  if (std::cmp_less_equal(recovery.plan.pieces.size(), control::kRebuiltRangesMax)) {
     for (const auto& piece : recovery.plan.pieces) *request.add_rebuilt() = piece.keys;
   }
   TKV_ASSIGN_OR_RETURN(const auto numbers, AskRegistrar(session, &Stub::Recover, request));

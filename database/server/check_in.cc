@@ -1,4 +1,4 @@
-// CheckIn is the StoreCare of the product. It connects a StoreCheck to the scheduler, and runs
+// CheckIn is the StoreHooks of the product. It connects a StoreCheck to the scheduler, and runs
 // a HealthWatch. It also takes the requests of `tinykv-ctl recover`, `restore` and `compact`.
 #include <algorithm>
 #include <atomic>
@@ -29,7 +29,7 @@
 #include "stage3-multiraft/raftstore/reporter.h"
 #include "stage3-multiraft/server/hooks.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 using std::chrono::milliseconds;
@@ -92,7 +92,7 @@ constexpr Monitor::Job kSaveCheckInJob = {
     .trouble = "cannot write its file CHECK-IN",
     .remedy = "check the disk and the permissions of the file"};
 
-class CheckIn final : public StoreCare {
+class CheckIn final : public StoreHooks {
  public:
   CheckIn(const ServerConfig& config, ClientOptions options, const Clock& clock,
           bool has_transactions)
@@ -189,7 +189,7 @@ class CheckIn final : public StoreCare {
   }
 
   bool IsReady() const override {
-    if (!care::IsReady(watch_->own()) || check_.awaits_copies()) return false;
+    if (!control::IsReady(watch_->own()) || check_.awaits_copies()) return false;
     // A scheduler that has lost its data accepts check-ins, but no reports.
     if (monitor_->KeepsFailing(raftstore::Reporter::kJob)) return false;
     MutexLock lock(mutex_);
@@ -209,7 +209,7 @@ class CheckIn final : public StoreCare {
     return std::ranges::any_of(SymptomsOf(health), makes_busy) ||
            (!check_.is_reachable() && store_->views().size() == 0);
   }
-  bool HasSlowDisk() const override { return care::HasSlowDisk(watch_->own()); }
+  bool HasSlowDisk() const override { return control::HasSlowDisk(watch_->own()); }
   void IngestWith(const Proposer& propose) override { ingest_ = propose; }
   uint64_t ingestions() const override { return ingestions_; }
   void MeasureUtilization(schedulerpb::StoreStats& stats) override {
@@ -415,31 +415,32 @@ class CheckIn final : public StoreCare {
 };
 
 }  // namespace
-}  // namespace tinykv::care
+}  // namespace tinykv::control
 
 namespace tinykv {
 
 void ExtendStore(raftstore::Extensions& extensions, const ServerConfig& config,
                  std::function<uint32_t()> format_level) {
-  care::AddLearners(
-      extensions, [level = std::move(format_level)] { return level() >= care::kLevelOfLearners; });
-  care::AddMerges(extensions);
+  control::AddLearners(extensions, [level = std::move(format_level)] {
+    return level() >= control::kLevelOfLearners;
+  });
+  control::AddMerges(extensions);
   // Each start empties this folder.
   extensions.handlers[raft_cmdpb::Ingest] =
-      care::IngestHandler(PosixFileSystem(), JoinPath(config.data, "snapshots"));
+      control::IngestHandler(PosixFileSystem(), JoinPath(config.data, "snapshots"));
 }
 
 void ExtendTikvService(TikvService& service, const TikvStoreParts& parts) {
   ranges::AddStoreCalls(service, parts);
 }
 
-std::unique_ptr<StoreCare> MakeStoreCare(const ServerConfig& config, const Server& server,
-                                         const Clock& clock, bool has_transactions) {
+std::unique_ptr<StoreHooks> MakeStoreHooks(const ServerConfig& config, const Server& server,
+                                           const Clock& clock, bool has_transactions) {
   const ClientOptions options = {.address = config.cluster.scheduler,
                                  .credentials = server.credentials(),
                                  .deadline = std::chrono::milliseconds(1500),
-                                 .backoff_max = care::kHurriedInterval};
-  return std::make_unique<care::CheckIn>(config, options, clock, has_transactions);
+                                 .backoff_max = control::kHurriedInterval};
+  return std::make_unique<control::CheckIn>(config, options, clock, has_transactions);
 }
 
 }  // namespace tinykv

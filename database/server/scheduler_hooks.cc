@@ -1,5 +1,5 @@
-// ServedRegistrar is the SchedulerCare of the product. It connects a Registrar to the network, runs
-// a HealthWatch, and asks the members of the scheduler for their format levels.
+// ServedRegistrar is the SchedulerHooks of the product. It connects a Registrar to the network,
+// runs a HealthWatch, and asks the members of the scheduler for their format levels.
 #include <algorithm>
 #include <functional>
 #include <utility>
@@ -24,7 +24,7 @@
 #include "stage3-multiraft/server/call_runner.h"
 #include "stage3-multiraft/server/hooks.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 constexpr Duration kMemberInterval = std::chrono::milliseconds(500);
@@ -38,7 +38,7 @@ constexpr Monitor::Job kProbeDiskJob = {
     .trouble = "cannot write to its disk",
     .remedy = "check the disk and the permissions of the directory"};
 
-class ServedRegistrar final : public SchedulerCare {
+class ServedRegistrar final : public SchedulerHooks {
  public:
   ServedRegistrar(const ServerConfig& config, Executor& actor, const Clock& clock,
                   const Registrar::Options& options)
@@ -55,7 +55,7 @@ class ServedRegistrar final : public SchedulerCare {
   }
 
   bool IsReady() const override {
-    return !needs_recovery_ && (!watch_ || care::IsReady(watch_->own()));
+    return !needs_recovery_ && (!watch_ || control::IsReady(watch_->own()));
   }
 
   void Start(Parts parts) override {
@@ -188,7 +188,7 @@ class ServedRegistrar final : public SchedulerCare {
                                         .scheduler = parts.scheduler,
                                         .runner = parts.runner,
                                         .actor = actor_,
-                                        .care = *this,
+                                        .hooks = *this,
                                         .caller = *caller_,
                                         .blocking = *splitting_,
                                         .copy = copy};
@@ -296,19 +296,19 @@ class ServedRegistrar final : public SchedulerCare {
 };
 
 }  // namespace
-}  // namespace tinykv::care
+}  // namespace tinykv::control
 
 namespace tinykv {
 
-std::unique_ptr<SchedulerCare> MakeSchedulerCare(const ServerConfig& config, Executor& actor,
-                                                 const Clock& clock, uint64_t seed,
-                                                 bool has_stores) {
-  const care::Registrar::Options options = {
+std::unique_ptr<SchedulerHooks> MakeSchedulerHooks(const ServerConfig& config, Executor& actor,
+                                                   const Clock& clock, uint64_t seed,
+                                                   bool has_stores) {
+  const control::Registrar::Options options = {
       .seed = seed,
       .format_level_max = static_cast<uint32_t>(config.scheduler.format_level_max),
       .has_stores = has_stores && config.memory == nullptr,
       .has_directory = config.memory == nullptr};
-  return std::make_unique<care::ServedRegistrar>(config, actor, clock, options);
+  return std::make_unique<control::ServedRegistrar>(config, actor, clock, options);
 }
 
 }  // namespace tinykv

@@ -13,7 +13,7 @@ struct SchedulerParts {
   scheduler::Scheduler& scheduler;
   CallRunner& runner;
   Executor& actor;
-  const SchedulerCare& care;
+  const SchedulerHooks& hooks;
   ClusterCaller& caller;
   Executor& blocking;  // a thread that may wait for stores
 

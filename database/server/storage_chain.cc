@@ -71,7 +71,7 @@ StorageChain MakeStorageChain(const StoreParts& parts, [[maybe_unused]] Executor
     chain.has_timestamp_leases = true;
     chain.ingesting = AddOnTop<IngestingStorage>(
         chain, *parts.store, IngestedTablesOf(parts.config),
-        [level = parts.format_level] { return level() >= care::kLevelOfIngestion; });
+        [level = parts.format_level] { return level() >= control::kLevelOfIngestion; });
     chain.history = AddOnTop<HistoryGuard>(chain, BreaksOfScheduler(parts));
   }
   chain.locks = AddOnTop<MemoryLocks>(chain);

@@ -79,7 +79,7 @@ Rpc::Unary ServeHealth(const TikvStoreParts& parts) {
     rangepb::HealthFeedbackResponse response;
     response.mutable_feedback()->set_store_id(parts.store.id());
     response.mutable_feedback()->set_sequence(++*sequence);
-    response.mutable_feedback()->set_slow_score(parts.care.HasSlowDisk() ? 100 : 1);
+    response.mutable_feedback()->set_slow_score(parts.hooks.HasSlowDisk() ? 100 : 1);
     call.SetResponse(response);
     call.Finish(absl::OkStatus());
   };

@@ -16,7 +16,7 @@
 #include "common/storage/region_error.h"
 #include "proto/carepb.pb.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 // The format of a data directory is the highest level that was announced to it.
 inline constexpr uint32_t kFormatLevelMax = kDataFormatMax;
@@ -64,4 +64,4 @@ inline void RaiseLevel(carepb::FormatLevel& level, const carepb::FormatLevel& kn
   level.set_active(std::max(level.active(), std::min(known.active(), level.announced())));
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

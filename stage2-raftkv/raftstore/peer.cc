@@ -127,7 +127,8 @@ void Peer::Step(const Incoming& incoming) {
     const bool has_learners = is_learner_ || VotersIn(region) < region.peers_size();
     if (has_learners && committed < snapshot->last.index) SwitchMembers(region);
   }
-  if (tutor_ != nullptr && CurrentTutor() != nullptr) tutor_->OnMessage(incoming.message);
+  if (learner_replication_ != nullptr && CurrentReplication() != nullptr)
+    learner_replication_->OnMessage(incoming.message);
 }
 
 absl::Status Peer::CheckSnapshot(const raft::Snapshot& snapshot) const {
@@ -155,7 +156,7 @@ void Peer::Tick() {
     StepDownIfStuck();
   }
   snapshot_sender_.Tick();
-  if (Tutor* tutor = CurrentTutor()) tutor->Tick();
+  if (LearnerReplication* learners = CurrentReplication()) learners->Tick();
   // On a peer that is not the leader, requests could wait forever. So give up the old ones.
   if (IsLeader() || tick_ <= services_.options.request_timeout_ticks) return;
   const uint64_t oldest = tick_ - services_.options.request_timeout_ticks;
@@ -449,7 +450,7 @@ void Peer::MaybeCompactLog(uint64_t log_bytes) {
     limits.entries_max = 2;  // Keep only the entry that compacts the log.
   }
   // Raft does not know the learners. Keep as much for them as for a member that lags.
-  const bool has_learners = tutor_ != nullptr;
+  const bool has_learners = learner_replication_ != nullptr;
   if (has_learners) {
     limits.entries_max += limits.entries_max / 2;
     limits.bytes_max += limits.bytes_max / 2;

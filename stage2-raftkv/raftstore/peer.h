@@ -187,7 +187,7 @@ class Peer {
   // Tells Raft the members of `region`.
   void SwitchMembers(const metapb::Region& region);
   // Returns null unless this peer leads a region with learners.
-  Tutor* CurrentTutor();
+  LearnerReplication* CurrentReplication();
 
   void MaybeCompactLog(uint64_t log_bytes);
   // Returns whether the log in memory must not be compacted now.
@@ -248,8 +248,8 @@ class Peer {
   uint32_t requests_to_sit_out_ = 0;  // This peer campaigns only after so many requests for votes.
 
   bool is_learner_ = false;
-  std::unique_ptr<Tutor> tutor_;
-  raft::Term tutor_term_ = 0;
+  std::unique_ptr<LearnerReplication> learner_replication_;
+  raft::Term replication_term_ = 0;
 
   TicketGate write_ticket_gate_;
   std::vector<Command> proposing_;

@@ -83,7 +83,7 @@ struct PeerServices {
   // Called when the transfer of a snapshot to a peer has ended. The store then calls
   // SnapshotSender::OnTransferEnded().
   std::function<void(RegionId, raft::PeerId self, raft::PeerId to, absl::Status)> transfer_ended;
-  MakeTutor make_tutor = {};
+  MakeLearnerReplication make_learner_replication = {};
   Monitor& monitor = Monitor::None();
 };
 

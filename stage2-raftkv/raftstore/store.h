@@ -83,7 +83,7 @@ struct Extensions {
   // The course needs none of the following.
   // May change an admin command before it is proposed. It is called on any thread.
   std::function<void(raft_cmdpb::AdminRequest&)> prepare = {};
-  MakeTutor make_tutor = {};
+  MakeLearnerReplication make_learner_replication = {};
   // While this returns true, the peers get no messages and no ticks.
   std::function<bool()> is_suspended = {};
   MakeMerger make_merger = {};

@@ -3,13 +3,13 @@
 namespace tinykv {
 
 #ifndef TINYKV_PRODUCT
-std::unique_ptr<StoreCare> MakeStoreCare(const ServerConfig&, const Server&, const Clock&, bool) {
-  return std::make_unique<StoreCare>();
+std::unique_ptr<StoreHooks> MakeStoreHooks(const ServerConfig&, const Server&, const Clock&, bool) {
+  return std::make_unique<StoreHooks>();
 }
 
-std::unique_ptr<SchedulerCare> MakeSchedulerCare(const ServerConfig&, Executor&, const Clock&,
-                                                 uint64_t, bool) {
-  return std::make_unique<SchedulerCare>();
+std::unique_ptr<SchedulerHooks> MakeSchedulerHooks(const ServerConfig&, Executor&, const Clock&,
+                                                   uint64_t, bool) {
+  return std::make_unique<SchedulerHooks>();
 }
 
 std::unique_ptr<LoadReporter> StartLoadReporter(const LoadReporter::Parts&) { return nullptr; }

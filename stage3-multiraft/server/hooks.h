@@ -1,4 +1,5 @@
-// StoreCare and SchedulerCare protect a cluster from operators' mistakes and from failing machines.
+// StoreHooks and SchedulerHooks protect a cluster from operators' mistakes and from failing
+// machines.
 //
 // The classes here do nothing, which is enough for the course. product/ has those of the
 // product. Hand-outs lack that folder, so students need not compile it.
@@ -36,9 +37,9 @@ class Scheduler;
 }  // namespace scheduler
 
 // Thread-safety: the const methods are safe.
-class StoreCare {
+class StoreHooks {
  public:
-  virtual ~StoreCare() = default;
+  virtual ~StoreHooks() = default;
 
   // Runs before the store opens. Errors: why it must not.
   virtual absl::Status Admit(raftstore::Engines, const raft_serverpb::StoreIdent&) {
@@ -86,7 +87,7 @@ class StoreCare {
 };
 
 // Thread-safety: the const methods are safe. After Start(), the scheduler's actor owns the rest.
-class SchedulerCare {
+class SchedulerHooks {
  public:
   struct Parts {
     scheduler::Scheduler& scheduler;
@@ -101,7 +102,7 @@ class SchedulerCare {
     bool serves_pd = false;
   };
 
-  virtual ~SchedulerCare() = default;
+  virtual ~SchedulerHooks() = default;
 
   // See StoreServerOptions::choose_start.
   virtual absl::StatusOr<raftstore::StoreStart> ChooseStart(const ServerConfig::Cluster& cluster,
@@ -110,7 +111,7 @@ class SchedulerCare {
     return absl::UnimplementedError("hand-outs lack cluster.bootstrap; use cluster.new");
   }
   virtual void Start(Parts) {}
-  // See StoreCare.
+  // See StoreHooks.
   virtual std::shared_ptr<void> Watch(const char* /*name*/, Executor&) { return nullptr; }
   // Returns the clock whose date the timestamps get.
   virtual Clock& clock() { return SystemClock(); }
@@ -121,7 +122,7 @@ class SchedulerCare {
   // Runs before the parts and the actor end. A second call does nothing.
   virtual void Close() {}
   virtual uint32_t format_level() const { return 1; }
-  // See StoreCare.
+  // See StoreHooks.
   virtual absl::Status CheckFormatLevel(uint32_t /*level*/, std::string_view /*feature*/) const {
     return absl::OkStatus();
   }
@@ -163,12 +164,12 @@ std::unique_ptr<LoadReporter> StartLoadReporter(const LoadReporter::Parts& parts
 void CollectProcessMetrics(MetricSink& sink);
 
 // `config` names a scheduler. All arguments must outlive the result.
-std::unique_ptr<StoreCare> MakeStoreCare(const ServerConfig& config, const Server& server,
-                                         const Clock& clock, bool has_transactions);
+std::unique_ptr<StoreHooks> MakeStoreHooks(const ServerConfig& config, const Server& server,
+                                           const Clock& clock, bool has_transactions);
 // `seed` must differ from that of all earlier processes. A standalone server has no stores.
-std::unique_ptr<SchedulerCare> MakeSchedulerCare(const ServerConfig& config, Executor& actor,
-                                                 const Clock& clock, uint64_t seed,
-                                                 bool has_stores);
+std::unique_ptr<SchedulerHooks> MakeSchedulerHooks(const ServerConfig& config, Executor& actor,
+                                                   const Clock& clock, uint64_t seed,
+                                                   bool has_stores);
 // Adds the commands of higher format levels. `format_level` returns the cluster's, on any thread.
 void ExtendStore(raftstore::Extensions& extensions, const ServerConfig& config,
                  std::function<uint32_t()> format_level);
@@ -178,7 +179,7 @@ struct TikvStoreParts {
   raftstore::Store& store;
   Storage& storage;
   RegionChanges& changes;
-  const StoreCare& care;
+  const StoreHooks& hooks;
   Executor& timers;
   bool has_transactions;
 };

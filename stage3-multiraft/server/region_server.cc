@@ -68,11 +68,11 @@ schedulerpb::StoreStats MeasureDisk(const ServerConfig& config) {
 }
 
 // Returns the record of this store, without its id.
-metapb::Store RecordOf(const ServerConfig& config, const StoreCare& care) {
+metapb::Store RecordOf(const ServerConfig& config, const StoreHooks& hooks) {
   metapb::Store store;
   store.set_address(AddressOf(config));
   store.set_location(config.cluster.location);
-  store.set_format_level_max(care.format_level_max());
+  store.set_format_level_max(hooks.format_level_max());
   return store;
 }
 
@@ -108,7 +108,7 @@ struct RegionServer::Observations {
   raftstore::LedRegions regions;
   raftstore::RequestSample requests{SystemClock(), std::random_device()()};
   raftstore::RequestSample contention{SystemClock(), std::random_device()()};
-  std::unique_ptr<StoreCare> care = std::make_unique<StoreCare>();
+  std::unique_ptr<StoreHooks> hooks = std::make_unique<StoreHooks>();
   const Server* server = nullptr;  // null before Start()
   std::shared_ptr<void> watched_reporter;
   std::shared_ptr<void> watched_reads;
@@ -157,12 +157,12 @@ StoreServerOptions RegionServer::OptionsFor(const ServerConfig& config,
     return WithSample(storage, observed->requests, rule);
   };
   if (scheduler == nullptr) return result;
-  ExtendStore(result.extensions, config, [observed] { return observed->care->format_level(); });
-  result.extensions.is_suspended = [observed] { return observed->care->IsSuspended(); };
-  result.prepare_stop = [observed] { return observed->care->PrepareStop(); };
+  ExtendStore(result.extensions, config, [observed] { return observed->hooks->format_level(); });
+  result.extensions.is_suspended = [observed] { return observed->hooks->IsSuspended(); };
+  result.prepare_stop = [observed] { return observed->hooks->PrepareStop(); };
   result.begin = [scheduler, observed, &config](
                      raftstore::Engines engines) -> absl::StatusOr<raft_serverpb::StoreIdent> {
-    const metapb::Store record = RecordOf(config, *observed->care);
+    const metapb::Store record = RecordOf(config, *observed->hooks);
     TKV_ASSIGN_OR_RETURN(auto ident,
                          BeginWithScheduler(engines, *scheduler, record, *observed->server));
     if ((ident.cluster_id() & ~kClusterNumberBits) != 0) {
@@ -170,7 +170,7 @@ StoreServerOptions RegionServer::OptionsFor(const ServerConfig& config,
           "it belongs to a scheduler or to a standalone server, and not to a store with a "
           "scheduler; start it with its own flags, or choose another with --data");
     }
-    TKV_RETURN_IF_ERROR(observed->care->Admit(engines, ident));
+    TKV_RETURN_IF_ERROR(observed->hooks->Admit(engines, ident));
     return ident;
   };
   return result;
@@ -180,19 +180,19 @@ StoreServerOptions RegionServer::OptionsFor(const ServerConfig& config,
 RegionServer::~RegionServer() {
   observed_->watched_reporter.reset();
   observed_->watched_reads.reset();
-  observed_->care->Close();
+  observed_->hooks->Close();
 }
 
 absl::Status RegionServer::Start(Server& server, Metrics& metrics) {
   if (scheduler_ != nullptr && config_.memory == nullptr) {
-    observed_->care = MakeStoreCare(config_, server, SystemClock(), has_transactions_);
+    observed_->hooks = MakeStoreHooks(config_, server, SystemClock(), has_transactions_);
   }
   observed_->server = &server;
   credentials_ = server.credentials();
   if (scheduler_ != nullptr) members_file_.emplace(config_);
   TKV_RETURN_IF_ERROR(Open(server, metrics));
   if (members_file_) members_file_->Start(cluster_id(), server.monitor());
-  observed_->care->Start(store(), transport(), server, metrics);
+  observed_->hooks->Start(store(), transport(), server, metrics);
   changes_.emplace(
       store(), engines(), [this] { return Addresses(); }, scheduler_.get(), split_key_,
       server.monitor());
@@ -218,7 +218,7 @@ absl::Status RegionServer::Start(Server& server, Metrics& metrics) {
 }
 
 absl::Status RegionServer::Health() {
-  absl::Status health = care().Health();
+  absl::Status health = hooks().Health();
   health.Update(StoreServer::Health());
   const bool was_removed = reporter_ != nullptr && reporter_->was_removed();
   // A removed store may be suspended, too.
@@ -238,14 +238,14 @@ absl::Status RegionServer::Close() {
   reporter_.reset();
   members_file_.reset();
   scheduler_.reset();  // The store gets no more orders.
-  observed_->care->Close();
+  observed_->hooks->Close();
   return StoreServer::Close();
 }
 
 const raftstore::LedRegions& RegionServer::led_regions() const { return observed_->regions; }
 
-const StoreCare& RegionServer::care() const { return *observed_->care; }
-StoreCare& RegionServer::care() { return *observed_->care; }
+const StoreHooks& RegionServer::hooks() const { return *observed_->hooks; }
+StoreHooks& RegionServer::hooks() { return *observed_->hooks; }
 
 void RegionServer::NoteContention(std::string_view key) { observed_->contention.Note(key); }
 
@@ -253,17 +253,17 @@ void RegionServer::AddTikvCalls(TikvService& service) {
   ExtendTikvService(service, {.store = store(),
                               .storage = client_storage(),
                               .changes = *changes_,
-                              .care = care(),
+                              .hooks = hooks(),
                               .timers = *upkeep_,
                               .has_transactions = has_transactions_});
 }
 
 void RegionServer::StartReporter(const Metrics& metrics, Monitor& monitor) {
-  metapb::Store record = RecordOf(config_, care());
+  metapb::Store record = RecordOf(config_, hooks());
   record.set_id(store().id());
   reporting_ = MakeThreadExecutor({.threads = 1, .name = "reporter"});
-  observed_->watched_reporter = care().Watch("reporter", *reporting_);
-  observed_->watched_reads = care().Watch("reads", read_threads());
+  observed_->watched_reporter = hooks().Watch("reporter", *reporting_);
+  observed_->watched_reads = hooks().Watch("reads", read_threads());
   std::function<asio::awaitable<void>(raftstore::RegionId)> divide_work;
   if (config_.cluster.region_requests > 0) {
     divide_work = [this](auto region) { return changes_->DivideWork(region, observed_->requests); };
@@ -284,15 +284,15 @@ void RegionServer::StartReporter(const Metrics& metrics, Monitor& monitor) {
                                        stats.set_requests_per_second(rate.Measure());
                                        stats.set_region_bytes(config_.cluster.region_bytes);
                                        stats.set_region_requests(config_.cluster.region_requests);
-                                       stats.set_ingestions(care().ingestions());
-                                       care().MeasureUtilization(stats);
+                                       stats.set_ingestions(hooks().ingestions());
+                                       hooks().MeasureUtilization(stats);
                                        return stats;
                                      },
                                  .learn =
                                      [this](const metapb::Store& other) {
                                        transport().SetAddress(other.id(), other.address());
                                      },
-                                 .is_busy = [this] { return care().IsBusy(); },
+                                 .is_busy = [this] { return hooks().IsBusy(); },
                                  .monitor = &monitor,
                                  .divide_work = std::move(divide_work)});
 }

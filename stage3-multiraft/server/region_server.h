@@ -46,15 +46,15 @@ class RegionServer : public StoreServer {
   absl::Status Start(Server& server, Metrics& metrics);
 
   absl::Status Health() override;
-  bool IsReady() override { return StoreServer::IsReady() && care().IsReady(); }
+  bool IsReady() override { return StoreServer::IsReady() && hooks().IsReady(); }
   nlohmann::json Status() override;
   void HandOver(Duration timeout) override;
   absl::Status Close() override;
 
  protected:
   const raftstore::LedRegions& led_regions() const;
-  const StoreCare& care() const;
-  StoreCare& care();
+  const StoreHooks& hooks() const;
+  StoreHooks& hooks();
   // See ExtendTikvService(). REQUIRES: Start() has succeeded.
   void AddTikvCalls(TikvService& service);
   // Tells the dashboard that a transaction has met another one at `key`. Thread-safety: safe.

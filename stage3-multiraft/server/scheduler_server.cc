@@ -58,19 +58,19 @@ SchedulerServer::SchedulerServer(const ServerConfig& config, const SchedulerServ
              {.stores_are_fixed = false,
               .serves_raw_requests = options.serves_raw_requests,
               .has_transactions = options.has_transactions,
-              .extensions = GroupExtensions(config, [this] { return care_->format_level(); }),
-              .prepare_stop = [this] { return care_->PrepareStop(); },
+              .extensions = GroupExtensions(config, [this] { return hooks_->format_level(); }),
+              .prepare_stop = [this] { return hooks_->PrepareStop(); },
               .choose_start =
                   [this](const ServerConfig::Cluster& cluster, const Server& server) {
-                    return care_->ChooseStart(cluster, server);
+                    return hooks_->ChooseStart(cluster, server);
                   }}),
       actor_(MakeThreadExecutor({.threads = 1, .name = "scheduler"})),
       runner_(*actor_, config.limits.requests_in_flight),
-      care_(MakeSchedulerCare(config_, *actor_, SystemClock(), std::random_device()(),
-                              /*has_stores=*/!options.has_transactions)) {}
+      hooks_(MakeSchedulerHooks(config_, *actor_, SystemClock(), std::random_device()(),
+                                /*has_stores=*/!options.has_transactions)) {}
 
 // If the start has failed, Close() is not called.
-SchedulerServer::~SchedulerServer() { care_->Close(); }
+SchedulerServer::~SchedulerServer() { hooks_->Close(); }
 
 absl::Status SchedulerServer::Begin(Server& server, Metrics& metrics) {
   TKV_RETURN_IF_ERROR(group_.Open(server, metrics));
@@ -87,26 +87,26 @@ absl::Status SchedulerServer::Begin(Server& server, Metrics& metrics) {
           .addresses = [this] { return ListedMembers(Members(), group_.Addresses()); },
           .uses_tls = !config_.security.certificate.empty(),
           .core = {.stores = {.down_time_max = config_.scheduler.max_store_down_time},
-                   .merge_policy = care_->merge_policy(),
+                   .merge_policy = hooks_->merge_policy(),
                    .leader_ban = std::chrono::minutes(1),
-                   .load_policy = care_->load_policy()},
-          .check_records = std::bind_front(&SchedulerCare::CheckRecords, care_.get())},
+                   .load_policy = hooks_->load_policy()},
+          .check_records = std::bind_front(&SchedulerHooks::CheckRecords, hooks_.get())},
       scheduler::Scheduler::Environment{.storage = group_.storage(),
                                         .views = group_.store().views(),
-                                        .clock = care_->clock(),
+                                        .clock = hooks_->clock(),
                                         .actor = *actor_,
                                         .monitor = server.monitor()});
-  InstallScheduler(server, *scheduler_, group_.storage(), runner_, care_->safe_point_of_leader());
+  InstallScheduler(server, *scheduler_, group_.storage(), runner_, hooks_->safe_point_of_leader());
   if (serves_pd_) InstallPd(server, *scheduler_, runner_, *actor_);
-  care_->Start({.scheduler = *scheduler_,
-                .runner = runner_,
-                .server = server,
-                .metrics = metrics,
-                .store = group_.store(),
-                .transport = group_.transport(),
-                .group_id = group_.cluster_id(),
-                .members = [this] { return Members(); },
-                .serves_pd = serves_pd_});
+  hooks_->Start({.scheduler = *scheduler_,
+                 .runner = runner_,
+                 .server = server,
+                 .metrics = metrics,
+                 .store = group_.store(),
+                 .transport = group_.transport(),
+                 .group_id = group_.cluster_id(),
+                 .members = [this] { return Members(); },
+                 .serves_pd = serves_pd_});
   scheduler_->Start();
   dashboard_.emplace(config_.cluster.store_id, *scheduler_, *actor_, SystemClock());
   dashboard_->Start();
@@ -126,13 +126,13 @@ nlohmann::json SchedulerServer::Status() {
 
 std::vector<StatusPage> SchedulerServer::Pages() {
   std::vector<StatusPage> pages = dashboard_->Pages();
-  for (StatusPage& page : care_->Pages()) pages.push_back(std::move(page));
+  for (StatusPage& page : hooks_->Pages()) pages.push_back(std::move(page));
   return pages;
 }
 
 absl::Status SchedulerServer::Close() {
   collector_.reset();
-  care_->Close();
+  hooks_->Close();
   // The closed store answers all requests of the scheduler, whose actor then has nothing to do.
   group_.store().Close();
   actor_.reset();

@@ -43,7 +43,7 @@ class SchedulerServer : public StageParts {
   absl::Status Begin(Server& server, Metrics& metrics);
 
   absl::Status Health() override { return group_.Health(); }
-  bool IsReady() override { return group_.IsReady() && care_->IsReady(); }
+  bool IsReady() override { return group_.IsReady() && hooks_->IsReady(); }
   nlohmann::json Status() override;
   std::vector<StatusPage> Pages() override;
   void HandOver(Duration timeout) override { group_.HandOver(timeout); }
@@ -53,8 +53,8 @@ class SchedulerServer : public StageParts {
   // Returns the storage of the group, for the requests of clients.
   Storage& client_storage() { return group_.client_storage(); }
   StoreServer& group() { return group_; }
-  const SchedulerCare& care() const { return *care_; }
-  SchedulerCare& care() { return *care_; }
+  const SchedulerHooks& hooks() const { return *hooks_; }
+  SchedulerHooks& hooks() { return *hooks_; }
 
   // Returns a new timestamp. Errors: this member does not lead the group.
   asio::awaitable<absl::StatusOr<uint64_t>> NewTimestamp();
@@ -71,7 +71,7 @@ class SchedulerServer : public StageParts {
   StoreServer group_;
   std::unique_ptr<Executor> actor_;
   CallRunner runner_;
-  const std::unique_ptr<SchedulerCare> care_;
+  const std::unique_ptr<SchedulerHooks> hooks_;
   std::optional<RegionChanges> changes_;
   std::optional<scheduler::Scheduler> scheduler_;
   std::optional<Dashboard> dashboard_;

@@ -30,8 +30,8 @@ class RawStore final : public RegionServer {
     sweeper_ = std::make_unique<ExpirySweeper>(
         *raw_, engines().kv, std::bind_front(&raftstore::LedRegions::After, &led_regions()),
         /*has_transactions=*/false, server.monitor());
-    sweeper_->RunOn(*sweeping_, [this] { return care().TrustsClock(); });
-    watched_ = care().Watch("commands", *waiting_);
+    sweeper_->RunOn(*sweeping_, [this] { return hooks().TrustsClock(); });
+    watched_ = hooks().Watch("commands", *waiting_);
     return absl::OkStatus();
   }
 

@@ -41,7 +41,7 @@ class RawAccess {
     std::function<std::optional<metapb::Region>(uint64_t region)> region_to_sweep;
     std::function<bool()> trusts_clock = [] { return true; };
     Monitor& monitor = Monitor::None();
-    // See StoreCare::Watch().
+    // See StoreHooks::Watch().
     std::function<std::shared_ptr<void>(const char* name, Executor&)> watch = nullptr;
   };
   static std::unique_ptr<RawAccess> Make(const Parts& parts);

@@ -99,7 +99,7 @@ class TxnParts {
             database_, verified_, config_.txn.keep_versions,
             std::hash<std::string>()(AddressOf(config_)), config_.txn.manual_gc,
             parts.server.monitor(),
-            [care = parts.care] { return care == nullptr || care->MayRaiseSafePoint(); })),
+            [hooks = parts.hooks] { return hooks == nullptr || hooks->MayRaiseSafePoint(); })),
         collector_(parts.metrics.AddCollector([this](MetricSink& sink) { Collect(sink); })) {
     if (storages_.has_timestamp_leases) handlers_.UseTimestampLeases();
     txn::CallTargets targets = {.handlers = handlers_,
@@ -197,7 +197,7 @@ class TxnParts {
   txn::AsyncCommits async_{{.handlers = handlers_,
                             .cluster = *cluster_,
                             .check_format = std::bind_front(
-                                parts_.check_level, care::kLevelOfAsyncCommit, "async commit")}};
+                                parts_.check_level, control::kLevelOfAsyncCommit, "async commit")}};
   txn::SerializableCalls serializable_{
       {.handlers = handlers_,
        .clock = SystemClock(),
@@ -243,25 +243,25 @@ class ClusterStore final : public RegionServer {
         .new_timestamp = [this] { return timestamps_->Get(); },
         .check_level =
             [this](uint32_t level, std::string_view feature) {
-              return care().CheckFormatLevel(level, feature);
+              return hooks().CheckFormatLevel(level, feature);
             },
-        .watch = [this](const char* name, Executor& actor) { return care().Watch(name, actor); },
+        .watch = [this](const char* name, Executor& actor) { return hooks().Watch(name, actor); },
         .store = &store(),
-        .format_level = [this] { return care().format_level(); },
+        .format_level = [this] { return hooks().format_level(); },
         .add_store_calls = [this](TikvService& service) { AddTikvCalls(service); },
-        .care = &care(),
+        .hooks = &hooks(),
         .commit_timestamp = [this] { return commit_timestamps_->Get(); },
         .note_contention = [this](std::string_view key) { NoteContention(key); }};
     const RawAccess::Parts raw = {
         .config = config,
         .store = *this,
         .check_level =
-            [this](uint32_t level) { return care().CheckFormatLevel(level, "a raw key"); },
+            [this](uint32_t level) { return hooks().CheckFormatLevel(level, "a raw key"); },
         .region_to_sweep = [this](uint64_t after) { return led_regions().After(after); },
-        .trusts_clock = [this] { return care().TrustsClock(); },
+        .trusts_clock = [this] { return hooks().TrustsClock(); },
         .monitor = server.monitor(),
         .watch = parts.watch};
-    watched_ = care().Watch("timestamps", *timers_);
+    watched_ = hooks().Watch("timestamps", *timers_);
     TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(parts, raw));
     return absl::OkStatus();
   }
@@ -299,14 +299,14 @@ class Standalone final : public SchedulerServer {
         .new_timestamp = [this] { return NewTimestamp(); },
         .check_level =
             [this](uint32_t level, std::string_view feature) {
-              return care().CheckFormatLevel(level, feature);
+              return hooks().CheckFormatLevel(level, feature);
             },
-        .watch = [this](const char* name, Executor& actor) { return care().Watch(name, actor); }};
+        .watch = [this](const char* name, Executor& actor) { return hooks().Watch(name, actor); }};
     const RawAccess::Parts raw = {
         .config = config,
         .store = group(),
         .check_level =
-            [this](uint32_t level) { return care().CheckFormatLevel(level, "a raw key"); },
+            [this](uint32_t level) { return hooks().CheckFormatLevel(level, "a raw key"); },
         .region_to_sweep =
             [this](uint64_t after) {
               const auto view = group().store().views().Find(0);

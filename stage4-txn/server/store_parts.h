@@ -12,7 +12,7 @@
 #include "stage4-txn/txn/extras/one_phase.h"
 
 namespace tinykv {
-class StoreCare;
+class StoreHooks;
 class TikvService;
 }  // namespace tinykv
 
@@ -26,12 +26,12 @@ struct StoreParts {
   Metrics& metrics;
   TimestampSource new_timestamp;
   std::function<absl::Status(uint32_t level, std::string_view feature)> check_level = nullptr;
-  // See StoreCare::Watch().
+  // See StoreHooks::Watch().
   std::function<std::shared_ptr<void>(const char* name, Executor&)> watch = nullptr;
   raftstore::Store* store = nullptr;  // is null without a scheduler, like the next members
   std::function<uint32_t()> format_level = nullptr;
   std::function<void(TikvService&)> add_store_calls = nullptr;
-  StoreCare* care = nullptr;
+  StoreHooks* hooks = nullptr;
   TimestampSource commit_timestamp = nullptr;  // see SchedulerAnswers
   std::function<void(std::string_view key)> note_contention = nullptr;
 };

@@ -14,7 +14,7 @@
 #include "stage2-raftkv/raftstore/engines.h"
 #include "stage2-raftkv/raftstore/region.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 using SentTable = raft_cmdpb::IngestRequest::Table;
@@ -122,4 +122,4 @@ absl::Status AddIngested(const raft_cmdpb::IngestRequest& ingest, const metapb::
   return absl::OkStatus();
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

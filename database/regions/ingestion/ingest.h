@@ -10,7 +10,7 @@
 #include "proto/carepb.pb.h"
 #include "stage2-raftkv/raftstore/admin_handlers.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 // Reads all tables, and returns the command for them. Errors: kInvalidArgument.
 absl::StatusOr<raft_cmdpb::RaftCmdRequest> IngestCommand(carepb::IngestRequest request);
@@ -23,4 +23,4 @@ raftstore::AdminHandler IngestHandler(FileSystem& disk, std::string folder);
 absl::Status AddIngested(const raft_cmdpb::IngestRequest& ingest, const metapb::Region& region,
                          lsm::WriteBatch& batch);
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -11,7 +11,7 @@
 #include "stage3-multiraft/raftstore/change_peer.h"
 #include "stage3-multiraft/raftstore/region_commands.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 constexpr Monitor::Job kPromotionJob = {.name = "promote",
@@ -53,11 +53,11 @@ absl::Status CheckWithLearners(const raft::RaftCore& core, const metapb::Region&
   return raftstore::CheckChange(core, voters, change);
 }
 
-// LearnerTutor sends data only in reply to a learner's message. So a silent learner costs nothing
+// LogToLearners sends data only in reply to a learner's message. So a silent learner costs nothing
 // but heartbeats.
-class LearnerTutor final : public raftstore::Tutor {
+class LogToLearners final : public raftstore::LearnerReplication {
  public:
-  explicit LearnerTutor(raftstore::Peer& leader) : leader_(leader), core_(leader.core()) {}
+  explicit LogToLearners(raftstore::Peer& leader) : leader_(leader), core_(leader.core()) {}
 
   void Tick() override {
     ++tick_;
@@ -167,8 +167,8 @@ void AddLearners(raftstore::Extensions& extensions, std::function<bool()> is_all
                       request.change_peer().change_type() == eraftpb::AddNode;
     if (adds) request.mutable_change_peer()->mutable_peer()->set_is_learner(is_allowed());
   };
-  extensions.make_tutor = [](raftstore::Peer& leader) {
-    return std::make_unique<LearnerTutor>(leader);
+  extensions.make_learner_replication = [](raftstore::Peer& leader) {
+    return std::make_unique<LogToLearners>(leader);
   };
 
   raftstore::AdminHandler& change = extensions.handlers.at(raft_cmdpb::ChangePeer);
@@ -199,4 +199,4 @@ void AddLearners(raftstore::Extensions& extensions, std::function<bool()> is_all
   };
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -2,7 +2,7 @@
 // So a store that is slow, full or unreachable cannot stop a region by joining it.
 //
 // 1. ChangePeer adds the peer as a learner. This increases conf_ver, like any addition.
-// 2. The leader's Tutor sends it a snapshot and the committed entries.
+// 2. The leader's LearnerReplication sends it a snapshot and the committed entries.
 // 3. A second ChangePeer makes it a voter. This leaves the epoch as it is, so the scheduler sees
 //    one change, and a peer that is pending for a while.
 //
@@ -15,10 +15,10 @@
 
 #include "stage2-raftkv/raftstore/store.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 // Adds learners to the result of RegionExtensions(). New peers begin as learners while `is_allowed`
 // returns true. It is called on any thread.
 void AddLearners(raftstore::Extensions& extensions, std::function<bool()> is_allowed);
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -73,9 +73,9 @@ class LevelTwoWorld final : public RegionsWorld {
   std::unique_ptr<sim::Process> StartStore(sim::Machine& machine,
                                            const StoreSetup& setup) override {
     StoreSetup extended = setup;
-    care::AddLearners(extended.extensions, [this] { return has_learners_; });
+    control::AddLearners(extended.extensions, [this] { return has_learners_; });
     extended.extensions.handlers[raft_cmdpb::Ingest] =
-        care::IngestHandler(machine.disk(), kSnapshotFolder);
+        control::IngestHandler(machine.disk(), kSnapshotFolder);
     return RegionsWorld::StartStore(machine, extended);
   }
 
@@ -97,7 +97,7 @@ class LevelTwoWorld final : public RegionsWorld {
       writes.Put(ColumnFamily::kDefault, key, "put");
       raftstore::AddRequests(writes, put);
       led.store->store().Propose(std::move(put), [](const absl::Status&) {});
-      led.store->store().Propose(*care::IngestCommand(TableWith(id, key, "ingested")),
+      led.store->store().Propose(*control::IngestCommand(TableWith(id, key, "ingested")),
                                  [this, key](const absl::Status& status) {
                                    if (status.ok()) ingested_.push_back(key);
                                  });
@@ -159,32 +159,32 @@ TEST_F(LevelTwoTest, LearnersAndTablesSurviveAllFaults) {
 
 TEST(Ingest, RefusesEveryDamagedTableBeforeItIsProposed) {
   const carepb::IngestRequest good = TableWith(1, "key", "value");
-  ASSERT_EQ(care::IngestCommand(good)->admin_request().ingest().last_key(), "key");
+  ASSERT_EQ(control::IngestCommand(good)->admin_request().ingest().last_key(), "key");
   for (size_t at = 0; at < good.tables(0).data().size(); ++at) {
     carepb::IngestRequest flipped = good;
     (*flipped.mutable_tables(0)->mutable_data())[at] ^= 1;
-    EXPECT_TRUE(absl::IsInvalidArgument(care::IngestCommand(flipped).status())) << at;
+    EXPECT_TRUE(absl::IsInvalidArgument(control::IngestCommand(flipped).status())) << at;
     carepb::IngestRequest cut = good;
     cut.mutable_tables(0)->mutable_data()->resize(at);
-    EXPECT_TRUE(absl::IsInvalidArgument(care::IngestCommand(cut).status())) << at;
+    EXPECT_TRUE(absl::IsInvalidArgument(control::IngestCommand(cut).status())) << at;
   }
   carepb::IngestRequest twice = good;
   *twice.add_tables() = good.tables(0);
-  EXPECT_FALSE(care::IngestCommand(twice).ok());
+  EXPECT_FALSE(control::IngestCommand(twice).ok());
   twice.mutable_tables(1)->set_cf("meta");
-  EXPECT_FALSE(care::IngestCommand(twice).ok());
-  EXPECT_FALSE(care::IngestCommand({}).ok());
+  EXPECT_FALSE(control::IngestCommand(twice).ok());
+  EXPECT_FALSE(control::IngestCommand({}).ok());
 }
 
 TEST(Ingest, ChangesOnlyKeysOfItsRegion) {
-  const auto command = care::IngestCommand(TableWith(1, "key", "value"));
+  const auto command = control::IngestCommand(TableWith(1, "key", "value"));
   metapb::Region region;
   lsm::WriteBatch batch;
   region.set_end_key("key");
-  EXPECT_FALSE(care::AddIngested(command->admin_request().ingest(), region, batch).ok());
+  EXPECT_FALSE(control::AddIngested(command->admin_request().ingest(), region, batch).ok());
   EXPECT_TRUE(batch.empty());
   region.clear_end_key();
-  EXPECT_TRUE(care::AddIngested(command->admin_request().ingest(), region, batch).ok());
+  EXPECT_TRUE(control::AddIngested(command->admin_request().ingest(), region, batch).ok());
   EXPECT_FALSE(batch.empty());
 }
 

@@ -26,7 +26,7 @@ std::string JsonText(const nlohmann::json& json) {
 
 }  // namespace
 
-LoadService::LoadService(const SchedulerCare::Parts& parts, const ServerConfig& config,
+LoadService::LoadService(const SchedulerHooks::Parts& parts, const ServerConfig& config,
                          Executor& actor, ranges::ClusterCaller& caller)
     : parts_(parts), actor_(actor), caller_(caller) {
   const auto report = [this](const loadpb::ReportRequest& request) { return Report(request); };

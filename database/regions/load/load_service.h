@@ -22,7 +22,7 @@ namespace tinykv::load {
 class LoadService {
  public:
   // This object, `caller` and the objects in `parts` must live as long as `actor` runs.
-  LoadService(const SchedulerCare::Parts& parts, const ServerConfig& config, Executor& actor,
+  LoadService(const SchedulerHooks::Parts& parts, const ServerConfig& config, Executor& actor,
               ranges::ClusterCaller& caller);
 
   std::vector<StatusPage> Pages();
@@ -32,7 +32,7 @@ class LoadService {
   scheduler::Answer<loadpb::ReportResponse> Report(const loadpb::ReportRequest& request);
   std::string FindPages();
 
-  const SchedulerCare::Parts parts_;
+  const SchedulerHooks::Parts parts_;
   Executor& actor_;
   ranges::ClusterCaller& caller_;
   LoadBoard board_;

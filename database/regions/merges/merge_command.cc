@@ -6,7 +6,7 @@
 #include "stage2-raftkv/raftstore/engines.h"
 #include "stage2-raftkv/raftstore/region.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 using raft_cmdpb::MergeRequest;
@@ -127,4 +127,4 @@ raftstore::AdminHandler MergeHandler() {
                       raftstore::Effect&) { return ApplyMerge(request.merge(), applied.region); }};
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

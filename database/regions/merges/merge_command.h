@@ -6,7 +6,7 @@
 #include "proto/raft_cmdpb.pb.h"
 #include "stage2-raftkv/raftstore/admin_handlers.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 // Returns whether both regions have only voters, on the same stores.
 bool HaveSameStores(const metapb::Region& left, const metapb::Region& right);
@@ -25,4 +25,4 @@ absl::Status ApplyMerge(const raft_cmdpb::MergeRequest& request, metapb::Region&
 
 raftstore::AdminHandler MergeHandler();
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -9,7 +9,7 @@
 #include "database/regions/merges/merge_command.h"
 #include "stage3-multiraft/scheduler/targets.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 using scheduler::MergeAdvice;
@@ -201,4 +201,4 @@ scheduler::MergePolicy MakeMergePolicy(MergeOptions options) {
   return MergePlanner(std::move(options));
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

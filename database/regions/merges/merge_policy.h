@@ -10,7 +10,7 @@
 
 #include "stage3-multiraft/scheduler/scheduler_core.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 struct MergeOptions {
   uint64_t bytes_max = 0;  // of both regions together; 0 for no merges
@@ -22,4 +22,4 @@ struct MergeOptions {
 // Returns the value for SchedulerOptions::merge_policy.
 scheduler::MergePolicy MakeMergePolicy(MergeOptions options);
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

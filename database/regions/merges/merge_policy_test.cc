@@ -7,7 +7,7 @@
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage3-multiraft/scheduler/scheduler_test_util.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 using raft_cmdpb::MergeRequest;
@@ -138,4 +138,4 @@ TEST_F(MergePolicyTest, ARecoveryWaitsOnlyForACommittedMerge) {
 }
 
 }  // namespace
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -15,7 +15,7 @@
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage2-raftkv/raftstore/stored_message.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 using raft_cmdpb::MergeRequest;
@@ -321,4 +321,4 @@ void AddMerges(raftstore::Extensions& extensions) {
   };
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -25,9 +25,9 @@
 
 #include "stage2-raftkv/raftstore/store.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 // Adds merges to the result of RegionExtensions(). A store never begins one without an order.
 void AddMerges(raftstore::Extensions& extensions);
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -25,7 +25,7 @@ class MergesWorld final : public RegionsWorld {
       : RegionsWorld(plan, /*keep_trace=*/false, clients) {
     if (!schedulers_) return;
     schedulers_->SetMergePolicy(
-        care::MakeMergePolicy({.bytes_max = 1 << 20, .is_allowed = [] { return true; }}));
+        control::MakeMergePolicy({.bytes_max = 1 << 20, .is_allowed = [] { return true; }}));
   }
   // Closing stores apply their last entries, and so use the members of this class.
   ~MergesWorld() override {
@@ -80,8 +80,8 @@ class MergesWorld final : public RegionsWorld {
   std::unique_ptr<sim::Process> StartStore(sim::Machine& machine,
                                            const StoreSetup& setup) override {
     StoreSetup extended = setup;
-    care::AddLearners(extended.extensions, [] { return true; });
-    care::AddMerges(extended.extensions);
+    control::AddLearners(extended.extensions, [] { return true; });
+    control::AddMerges(extended.extensions);
     const uint64_t store = machine.id();
     extended.extensions.is_suspended = [this, store] {
       return store == suspends_ && freezes_[store] >= 2;
@@ -161,11 +161,11 @@ class MergesWorld final : public RegionsWorld {
       const Led& moved = random_.OneIn(2) ? left : right;
       return Ask(moved, MoveOf(moved.peer->region(), moved.peer->self().id(), store));
     }
-    metapb::Merge plan = care::PlanMerge(left.peer->region(), right.peer->region());
+    metapb::Merge plan = control::PlanMerge(left.peer->region(), right.peer->region());
     plan.mutable_merged()->set_id(NewId());
     for (metapb::Peer& peer : *plan.mutable_merged()->mutable_peers()) peer.set_id(NewId());
     Ask(left,
-        care::MergeCommand(plan.left(), raft_cmdpb::MergeRequest::Freeze, plan).admin_request());
+        control::MergeCommand(plan.left(), raft_cmdpb::MergeRequest::Freeze, plan).admin_request());
   }
 
   size_t FrozenLeaders() {

@@ -8,7 +8,7 @@
 #include "common/server/rpc.h"
 #include "database/txn/deadlocks/wait_graph.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 struct SharedGraph {
@@ -32,4 +32,4 @@ void ServeDeadlocks(Server& server, const Clock& clock, std::function<bool()> is
                  [detect](UnaryCall& call) { call.Finish(detect(call)); }});
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-namespace tinykv::care {
+namespace tinykv::control {
 namespace {
 
 // A key or a wait needs about this much memory in addition to its message.
@@ -97,4 +97,4 @@ kvextpb::LockWait WaitGraph::WaitOf(const Edge& edge) const {
   return wait;
 }
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -20,7 +20,7 @@
 #include "common/env/clock.h"
 #include "proto/lockpb.pb.h"
 
-namespace tinykv::care {
+namespace tinykv::control {
 
 class WaitGraph {
  public:
@@ -55,4 +55,4 @@ class WaitGraph {
   std::set<std::pair<Duration, std::string_view>> by_age_;
 };
 
-}  // namespace tinykv::care
+}  // namespace tinykv::control

@@ -35,7 +35,7 @@ LargeData::LargeData(const StoreParts& parts, const StorageChain& storages, TxnH
                                        .handlers = handlers,
                                        .verified = verified,
                                        .runner = parts.server.runner()});
-  parts.care->IngestWith([this](raft_cmdpb::RaftCmdRequest command, raftstore::CommandDone done) {
+  parts.hooks->IngestWith([this](raft_cmdpb::RaftCmdRequest command, raftstore::CommandDone done) {
     StartCoroutine(InlineExecutor(),
                    IngestAsBreak(caller_, *storages_.history, *parts_.store, std::move(command)),
                    [done = std::move(done)](const std::exception_ptr& error,

@@ -163,14 +163,14 @@ TEST_F(Waiting, ReportsNoFirstLocksAndWithdrawsEndedWaits) {
 
 TEST_F(Waiting, IsForgottenByTheGraphAfterSomeTimeOrIfItIsFull) {
   const auto cycles = [](size_t bytes_max, Duration pause) {
-    care::WaitGraph graph(bytes_max);
+    control::WaitGraph graph(bytes_max);
     using Request = lockpb::DetectRequest;
     graph.Update(Parsed<Request>("keys { key: 'a' owner: 1 waits { waiter: 2 } }"), {});
     const auto last = Parsed<Request>("keys { key: 'b' owner: 2 waits { waiter: 1 } }");
     return graph.Update(last, pause).deadlocks_size();
   };
-  EXPECT_EQ(cycles(10'000, care::WaitGraph::kLifetime / 2), 1);
-  EXPECT_EQ(cycles(10'000, care::WaitGraph::kLifetime), 0);
+  EXPECT_EQ(cycles(10'000, control::WaitGraph::kLifetime / 2), 1);
+  EXPECT_EQ(cycles(10'000, control::WaitGraph::kLifetime), 0);
   EXPECT_EQ(cycles(100, {}), 0);
 }
 

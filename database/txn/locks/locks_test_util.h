@@ -158,7 +158,7 @@ class LocksTest : public testing::Test {
   bool has_scheduler_ = true;
   int reports_ = 0;
   absl::Status format_;
-  care::WaitGraph graph_;
+  control::WaitGraph graph_;
   sim::SimClock clock_;
   sim::SimExecutor executor_{clock_};
   grading::ModelStorage storage_{executor_};

@@ -15,15 +15,15 @@ namespace {
 constexpr Duration kRemovalTime = std::chrono::milliseconds(500);
 constexpr int kKeysOfLockRequestMax = 1024;
 
-PessimisticLocks::Answer<lockpb::DetectResponse> DetectHere(std::shared_ptr<care::WaitGraph> graph,
-                                                            const Clock* clock,
-                                                            const lockpb::DetectRequest& request) {
+PessimisticLocks::Answer<lockpb::DetectResponse> DetectHere(
+    std::shared_ptr<control::WaitGraph> graph, const Clock* clock,
+    const lockpb::DetectRequest& request) {
   co_return graph->Update(request, clock->Now());
 }
 
 DetectDeadlocks DetectorOf(const LockEnvironment& environment) {
   if (environment.detect != nullptr) return environment.detect;
-  return std::bind_front(DetectHere, std::make_shared<care::WaitGraph>(), &environment.clock);
+  return std::bind_front(DetectHere, std::make_shared<control::WaitGraph>(), &environment.clock);
 }
 
 absl::Status CheckMoreKeys(const kvextpb::LockRequest& request) {

@@ -33,7 +33,7 @@ TxnHandlers::MakeLocks StoreLocks::Maker(StatusHandler ask_primary, MemoryLocks&
       .clock = SystemClock(),
       .ask_primary = std::move(ask_primary),
       .check_format =
-          std::bind_front(parts_.check_level, care::kLevelOfLockFields, "a pessimistic lock"),
+          std::bind_front(parts_.check_level, control::kLevelOfLockFields, "a pessimistic lock"),
       .waiters_max = std::min<size_t>(kBatchedCallsMax, calls_max) / 2,
       .memory = &memory,
       .monitor = monitor_,

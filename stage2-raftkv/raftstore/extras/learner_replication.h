@@ -1,7 +1,7 @@
-// A Tutor brings the learners of a region up to date, and then makes them voters.
+// A LearnerReplication brings the learners of a region up to date, and then makes them voters.
 //
 // A learner is a peer of the region, but no member of the Raft group (metapb.proto). So the Raft
-// core knows nothing of learners, and the course has none. A leader has a tutor while its region
+// core knows nothing of learners, and the course has none. A leader has one while its region
 // has learners. peer_learners.cc has the peer's part.
 //
 // Thread-safety: none. It belongs to a Peer.
@@ -16,16 +16,16 @@ namespace tinykv::raftstore {
 
 class Peer;
 
-class Tutor {
+class LearnerReplication {
  public:
-  virtual ~Tutor() = default;
+  virtual ~LearnerReplication() = default;
 
   virtual void Tick() = 0;
   // Handles a message of any peer, after Raft has handled it.
   virtual void OnMessage(const raft::Message& message) = 0;
 };
 
-// Creates a tutor for the current term of `leader`, which outlives it.
-using MakeTutor = std::function<std::unique_ptr<Tutor>(Peer& leader)>;
+// Creates the replication for the current term of `leader`, which outlives it.
+using MakeLearnerReplication = std::function<std::unique_ptr<LearnerReplication>(Peer& leader)>;
 
 }  // namespace tinykv::raftstore

@@ -1,4 +1,4 @@
-// This file keeps learners out of the Raft group (tutor.h).
+// This file keeps learners out of the Raft group (learner_replication.h).
 #include <utility>
 
 #include "stage2-raftkv/raftstore/peer.h"
@@ -20,14 +20,15 @@ void Peer::SwitchMembers(const metapb::Region& region) {
   node_.HoldElections(is_learner_ || applied_.index < membership_change_);
 }
 
-Tutor* Peer::CurrentTutor() {
-  if (!IsLeader() || !services_.make_tutor || VotersIn(region_) == region_.peers_size()) {
-    tutor_.reset();
-  } else if (tutor_ == nullptr || tutor_term_ != core().term()) {
-    tutor_term_ = core().term();
-    tutor_ = services_.make_tutor(*this);
+LearnerReplication* Peer::CurrentReplication() {
+  if (!IsLeader() || !services_.make_learner_replication ||
+      VotersIn(region_) == region_.peers_size()) {
+    learner_replication_.reset();
+  } else if (learner_replication_ == nullptr || replication_term_ != core().term()) {
+    replication_term_ = core().term();
+    learner_replication_ = services_.make_learner_replication(*this);
   }
-  return tutor_.get();
+  return learner_replication_.get();
 }
 
 }  // namespace tinykv::raftstore

@@ -46,8 +46,8 @@ struct Records {
   uint64_t id_bound = 0;           // see IdRange
   uint64_t safe_point = 0;         // see UpdateGCSafePoint
   Holds holds = {};
-  std::string roster = {};  // see SchedulerCare
-  // Stores that do not support this level cannot register. SchedulerCare sets it from `roster`.
+  std::string roster = {};  // see SchedulerHooks
+  // Stores that do not support this level cannot register. SchedulerHooks sets it from `roster`.
   uint32_t format_level = 0;
   // Only database/history/ adds to these two.
   std::map<std::string, NamedHold> named_holds = {};

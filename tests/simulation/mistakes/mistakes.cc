@@ -443,7 +443,7 @@ class Mistakes {
     Insist(cluster_, "get healthy", [this]() -> absl::Status {
       TKV_RETURN_IF_ERROR(CheckReady(cluster_.servers()));
       for (const Host* store : cluster_.stores()) {
-        if (check_ins_[store].record().memento().level().active() < care::kFormatLevelMax)
+        if (check_ins_[store].record().memento().level().active() < control::kFormatLevelMax)
           return Unavailable(store->name(), " lacks the newest format level");
       }
       TKV_RETURN_IF_ERROR(CheckCopies(cluster_));
