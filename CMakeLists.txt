@@ -9,7 +9,8 @@ include(common/cmake/tinykv.cmake)
 if(NOT PROJECT_IS_TOP_LEVEL)
   add_subdirectory(proto)
   add_subdirectory(common)
-  if(TINYKV_PRODUCT)
+  if(TINYKV_HAS_DATABASE)
+    add_subdirectory(database/client)
     include(tools/packaging/cmake/install.cmake)
   endif()
   return()
@@ -37,7 +38,7 @@ endif()
 if(TINYKV_WITH_GRPC)
   add_subdirectory(stage3-multiraft)  # many regions: splits, membership changes, leader transfers
   add_subdirectory(stage4-txn)        # transactions
-  add_subdirectory(clients/ctl)         # the program tinykv-ctl
+  add_subdirectory(clients/ctl)       # the program tinykv-ctl
 endif()
 if(BUILD_TESTING)
   add_subdirectory(graders)           # simulation, checkers, tasks
@@ -48,11 +49,19 @@ endif()
 if(BUILD_TESTING AND TINYKV_WITH_GRPC AND NOT TINYKV_SANITIZE)
   add_subdirectory(tools/tinykv/soak/load_generator)
 endif()
-if(BUILD_TESTING AND TINYKV_PRODUCT AND TINYKV_WITH_GRPC)
-  add_subdirectory(teaching)     # benchmarks and fuzzers
-endif()
 
-if(TINYKV_PRODUCT AND TINYKV_WITH_GRPC AND NOT TINYKV_SANITIZE)
-  include(tools/packaging/cmake/install.cmake)
+# Hand-outs lack the folders below.
+if(TINYKV_HAS_DATABASE)
+  add_subdirectory(database)          # what the finished database adds to the course, and its programs
+  if(BUILD_TESTING AND TINYKV_WITH_GRPC)
+    add_subdirectory(tests)           # the simulation of the whole database, and the fuzzers
+    add_subdirectory(benchmarks)
+  endif()
+  if(TARGET raft-play)
+    add_subdirectory(teaching/play_site/browser) # the playground of the book
+  endif()
+  if(TINYKV_WITH_GRPC AND NOT TINYKV_SANITIZE)
+    include(tools/packaging/cmake/install.cmake)
+  endif()
 endif()
 tinykv_finish_targets()

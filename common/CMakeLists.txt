@@ -66,6 +66,7 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
   tinykv_find(TOMLPLUSPLUS tomlplusplus tomlplusplus)
   pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET GLOBAL libmicrohttpd)
   pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET GLOBAL gnutls)  # libmicrohttpd uses it for TLS
+  pkg_check_modules(GZIP REQUIRED IMPORTED_TARGET zlib)
   if(BUILD_TESTING)
     tinykv_find(HTTPLIB cpp-httplib httplib)  # the HTTP client of all tests
   endif()
@@ -82,19 +83,13 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
       server/connection_watch.cc
       server/data_directory.cc
       server/descriptor_limit.cc
-      transport/grpc_transport.cc
-      transport/raft_sender.cc
       server/port.cc
       server/server.cc
       server/server_main.cc
       server/status_page.cc
       server/status_server.cc
-      transport/store_channel.cc
       transport/store_identity.cc
-      transport/stream_receiver.cc
       server/tinykv_service.cc
-      transport/transfer_sender.cc
-      transport/transport_counters.cc
       security/access_policy.cc
       security/accounts.cc
       security/guard.cc
@@ -112,18 +107,22 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
       server/signals.cc
       server/notify_systemd.cc
       server/read_config.cc
+      server/admission/admission.cc
+      server/admission/admission_queue.cc
+      server/batch_calls.cc
+      server/gzip.cc
+      server/process_usage.cc
     DEPENDS common_storage common_credentials common_config common_metrics tinykv_proto
-    WITH_PRODUCT server/product/admission.cc server/product/admission_queue.cc server/product/batch_calls.cc
-      server/product/gzip.cc server/product/process_usage.cc
     SPEED hot)
-  target_link_libraries(common_server PRIVATE PkgConfig::MICROHTTPD PkgConfig::GNUTLS)
+  target_link_libraries(common_server PRIVATE PkgConfig::MICROHTTPD PkgConfig::GNUTLS PkgConfig::GZIP)
   # The static libraries of gRPC include the symbolizer.
   target_link_libraries(common_server INTERFACE ${CMAKE_DL_LIBS} "$<${no_archives}:absl::symbolize>")
-  if(TINYKV_PRODUCT)
-    pkg_check_modules(GZIP REQUIRED IMPORTED_TARGET zlib)
-    target_link_libraries(common_server PRIVATE PkgConfig::GZIP)
-    add_subdirectory(server/product)
-  endif()
+  # common_transport carries the messages of Raft between stores. Stage 1 does not need it.
+  tinykv_library(common_transport
+    SOURCES transport/grpc_transport.cc transport/raft_sender.cc transport/store_channel.cc transport/stream_receiver.cc
+            transport/transfer_sender.cc transport/transport_counters.cc
+    DEPENDS common_server
+    SPEED hot)
 
   tinykv_test(common_server_test
     SOURCES
@@ -132,6 +131,7 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
       config/config_flags_test.cc
       config/config_test.cc
       config/server_config_test.cc
+      server/admission/admission_queue_test.cc
       server/data_directory_test.cc
       server/error_response_test.cc
       server/request_gate_test.cc
@@ -143,7 +143,7 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
       security/access_policy_test.cc
       security/accounts_test.cc
       security/key_files_test.cc
-    DEPENDS child_process common_server store_stub_proto PkgConfig::HTTPLIB LABELS common)
+    DEPENDS child_process common_transport sim store_stub_proto PkgConfig::HTTPLIB LABELS common)
   # This test needs its own program, because fork() is safe only in a program without threads.
   tinykv_test(server_main_test SOURCES server/server_main_test.cc
     DEPENDS common_server store_stub_proto PkgConfig::HTTPLIB LABELS common)

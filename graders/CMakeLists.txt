@@ -1,4 +1,4 @@
-# Only tests, graders, tools/tinykv/soak and teaching use the code in this folder.
+# Only tests, graders, benchmarks and tools/tinykv/soak use the code in this folder.
 
 # With a sanitizer, the tasks would take a quarter of all compile time. So these targets are
 # compiled only when `./tinykv grade --preset asan` needs them.
@@ -33,7 +33,4 @@ if(TINYKV_WITH_GRPC)
   add_subdirectory(txn)     # simulated clients of transactions
   add_subdirectory(sql)     # a model of SQL queries, and tests of SQL
   add_subdirectory(stage4)  # the tasks of parts 4a to 4f
-endif()
-if(TINYKV_PRODUCT)
-  add_subdirectory(product) # tests of what only the product has
 endif()

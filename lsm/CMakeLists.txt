@@ -111,10 +111,6 @@ lsm_layer(lsm
     table_writer.cc
   DEPENDS lsm_version)
 
-if(TINYKV_PRODUCT)
-  add_subdirectory(product)
-endif()
-
 if(TINYKV_ENGINE STREQUAL "own")
   return()  # The tests below expect the design of the given engine.
 endif()

@@ -7,6 +7,7 @@
 set(gen ${CMAKE_CURRENT_BINARY_DIR}/gen)
 file(MAKE_DIRECTORY ${gen}/proto)
 set(generated)
+set(TINYKV_GENERATED ${gen} PARENT_SCOPE)
 
 # Sets `result` to the file `source` and the files of proto/ that it imports, directly or not. protoc could write this
 # list to a depfile, but it does not escape spaces there. Ninja would then repeat the work in every build.
@@ -30,7 +31,7 @@ endfunction()
 # `path` is PACKAGE or FOLDER/PACKAGE; the generated files do not depend on the folder.
 # A change of a .proto file regenerates only the files that depend on it.
 function(tinykv_generate path suffix)
-  set(source ${CMAKE_CURRENT_SOURCE_DIR}/${path}.proto)
+  cmake_path(SET source NORMALIZE ${CMAKE_CURRENT_SOURCE_DIR}/${path}.proto)
   cmake_path(GET source PARENT_PATH folder)
   cmake_path(GET source STEM package)
   set(outputs ${gen}/proto/${package}.${suffix}.cc ${gen}/proto/${package}.${suffix}.h)
@@ -92,21 +93,13 @@ if(NOT TINYKV_WITH_GRPC)
   return()
 endif()
 
-set(care "")
-if(TINYKV_PRODUCT)
-  set(care product/carepb)
-endif()
-foreach(package kvrpcpb coprocessor schedulerpb kvextpb tinykvpb etcdserverpb tipb pdpb tikvpb lockpb ${care})
+foreach(package kvrpcpb coprocessor schedulerpb kvextpb tinykvpb etcdserverpb tipb pdpb tikvpb)
   tinykv_generate(${package} pb --cpp_out=${gen}/proto)
 endforeach()
-foreach(package schedulerpb tinykvpb etcdserverpb lockpb ${care})
+foreach(package schedulerpb tinykvpb etcdserverpb)
   tinykv_generate(${package} grpc.pb
     --grpc_out=${gen}/proto --plugin=protoc-gen-grpc=${GRPC_CPP_PLUGIN_PROGRAM})
 endforeach()
-if(TINYKV_PRODUCT)
-  tinykv_generate(product/rangepb pb --cpp_out=${gen}/proto)
-  tinykv_generate(product/loadpb pb --cpp_out=${gen}/proto)
-endif()
 tinykv_includes(proto DEPENDS raft_proto_includes tinykv_grpc)
 
 tinykv_messages(tinykv_proto hot FILES kvrpcpb kvextpb coprocessor tinykvpb DEPENDS raft_proto proto_includes)
@@ -114,13 +107,6 @@ tinykv_messages(cluster_proto warm FILES schedulerpb pdpb etcdserverpb tikvpb ti
 # Only clients and fakes need gRPC's stubs.
 tinykv_messages(store_stub_proto warm FILES tinykvpb.grpc DEPENDS tinykv_proto)
 tinykv_messages(cluster_stub_proto cold FILES schedulerpb.grpc etcdserverpb.grpc DEPENDS cluster_proto store_stub_proto)
-# Only the servers of the last stage, and the product, need these messages.
-tinykv_messages(lock_proto warm FILES lockpb lockpb.grpc DEPENDS cluster_proto)
-set_target_properties(lock_proto PROPERTIES EXCLUDE_FROM_ALL ON)
-if(TINYKV_PRODUCT AND PROJECT_IS_TOP_LEVEL)
-  tinykv_messages(range_proto cold FILES rangepb loadpb DEPENDS cluster_proto)
-  tinykv_messages(care_proto cold FILES carepb carepb.grpc DEPENDS cluster_proto)
-endif()
 # tinykvpb has a service but no messages, so no code refers to its descriptor. Without this option,
 # the linker would omit it, and server reflection would not know the service.
 target_link_options(tinykv_proto INTERFACE -Wl,--undefined=descriptor_table_tinykvpb_2eproto)

@@ -9,8 +9,7 @@ tinykv_library(stage1_raw
 
 tinykv_library(stage1_engine
   SOURCES server_engine.cc
-  DEPENDS common_server common_storage lsm
-  WITH_PRODUCT lsm_product)
+  DEPENDS common_server common_storage lsm)
 
 tinykv_library(stage1_program
   SOURCES stage1_program.cc

@@ -12,10 +12,6 @@
 #include "common/base/status.h"
 #include "common/env/file_system.h"
 
-#ifdef TINYKV_PRODUCT
-#include "database/compaction/tiered_planner.h"
-#endif
-
 namespace tinykv {
 namespace {
 
@@ -94,9 +90,6 @@ lsm::Options EngineOptions(const ServerConfig::Engine& engine, Executor& backgro
                           .manifest_bytes_max = 4 << 20,
                           .log_stamp = uint64_t{random()} << 32 | random(),
                           .cache_includes_indexes = engine.cache_includes_indexes};
-#ifdef TINYKV_PRODUCT
-  lsm::UseTieredPlanner(options);
-#endif
   return options;
 }
 

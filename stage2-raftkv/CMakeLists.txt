@@ -141,7 +141,7 @@ tinykv_library(stage2_program
   SOURCES server/backup_handler.cc server/check_handler.cc server/kept_file.cc server/leader_address.cc
     server/region_report.cc server/stage2_program.cc server/store_handover.cc server/store_server.cc
     server/waiting_readers.cc server/watched_disk.cc
-  DEPENDS stage2_raftstore stage1_raw stage1_engine common_server)
+  DEPENDS stage2_raftstore stage1_raw stage1_engine common_transport)
 
 tinykv_test(region_report_test
   SOURCES server/kept_file_test.cc server/region_report_test.cc server/waiting_readers_test.cc

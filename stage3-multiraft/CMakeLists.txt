@@ -98,50 +98,39 @@ tinykv_library(stage3_raw
     extras/raw/stored_value.cc
     extras/raw/write_gate.cc
   DEPENDS cluster_proto stage1_raw stage2_raftstore)
-
-# stage3_tikv lets a store speak TiKV's protocol.
-tinykv_library(stage3_tikv
-  SOURCES extras/tikv/batch_commands.cc extras/tikv/raw_calls.cc extras/tikv/tikv_service.cc
-  DEPENDS stage3_raw)
 tinykv_test(stage3_raw_test
-  SOURCES extras/raw/raw_commands_test.cc extras/tikv/tikv_service_test.cc
-  DEPENDS stage3_tikv model_storage sim
+  SOURCES extras/raw/raw_commands_test.cc
+  DEPENDS stage3_raw model_storage sim
   LABELS stage3)
-
-if(TINYKV_PRODUCT)
-  add_subdirectory(product)
-endif()
 
 # stage3-server is the server program.
 tinykv_library(stage3_program
   SOURCES
-    server/care.cc
     server/members_file.cc
     server/region_handover.cc
     server/region_server.cc
     server/sampled_storage.cc
     server/stage3_program.cc
-  DEPENDS stage3_region_changes stage3_tikv stage2_program common_client
-  WITH_PRODUCT stage3_care)
+  DEPENDS stage3_region_changes stage3_raw stage2_program common_client)
 tinykv_test(region_changes_test
   SOURCES server/region_changes_test.cc
   DEPENDS stage3_program stage3_scheduler sim
   LABELS stage3)
-tinykv_server(stage3-server SOURCES server/main.cc DEPENDS stage3_program)
+tinykv_server(stage3-server SOURCES server/main.cc DEPENDS stage3_program COURSE)
 
 # stage3_cluster_json describes a cluster for the dashboard.
 tinykv_library(stage3_cluster_json
-  SOURCES extras/dashboard/cluster_json.cc extras/dashboard/history.cc
+  SOURCES dashboard/cluster_json.cc dashboard/history.cc
   DEPENDS stage3_scheduler common_metrics)
 tinykv_test(cluster_json_test
-  SOURCES extras/dashboard/cluster_json_test.cc extras/dashboard/history_test.cc
+  SOURCES dashboard/cluster_json_test.cc dashboard/history_test.cc
   DEPENDS stage3_cluster_json
   LABELS stage3)
 
 # tinyscheduler-server is the program of the scheduler.
 tinykv_library(stage3_scheduler_program
   SOURCES
-    extras/dashboard/dashboard.cc
+    dashboard/dashboard.cc
     server/scheduler_program.cc
     server/scheduler_server.cc
     server/scheduler_service.cc
@@ -150,21 +139,21 @@ tinykv_library(stage3_scheduler_program
 tinykv_embed(stage3_scheduler_program
   FUNCTION DashboardFiles
   FILES
-    extras/dashboard/busy_ranges.js
-    extras/dashboard/causes.js
-    extras/dashboard/charts.js
-    extras/dashboard/dashboard.css
-    extras/dashboard/dashboard.js
-    extras/dashboard/findings.js
-    extras/dashboard/icon.svg
-    extras/dashboard/index.html
-    extras/dashboard/key_map.js
-    extras/dashboard/members.js
-    extras/dashboard/speed.js
-    extras/dashboard/stores.js
-    extras/dashboard/text.js
-    extras/dashboard/tip.js)
-tinykv_server(tinyscheduler-server SOURCES server/scheduler_main.cc DEPENDS stage3_scheduler_program)
+    dashboard/busy_ranges.js
+    dashboard/causes.js
+    dashboard/charts.js
+    dashboard/dashboard.css
+    dashboard/dashboard.js
+    dashboard/findings.js
+    dashboard/icon.svg
+    dashboard/index.html
+    dashboard/key_map.js
+    dashboard/members.js
+    dashboard/speed.js
+    dashboard/stores.js
+    dashboard/text.js
+    dashboard/tip.js)
+tinykv_server(tinyscheduler-server SOURCES server/scheduler_main.cc DEPENDS stage3_scheduler_program COURSE)
 
 tinykv_test(stage3_program_test
   SOURCES server/stage3_program_test.cc
@@ -176,7 +165,6 @@ tinykv_test(stage3_program_test
 tinykv_test(scheduler_program_test
   SOURCES server/scheduler_program_test.cc
   DEPENDS child_process stage3_scheduler_program common_client PkgConfig::HTTPLIB
-  WITH_PRODUCT
   DEFINITIONS TINYKV_STORE_SERVER="tinyscheduler-server"
   RUNS tinyscheduler-server
   LABELS server)

@@ -85,46 +85,18 @@ tinykv_library(stage4_coprocessor
     coprocessor/top_n.cc
   DEPENDS common_sql stage4_txn)
 
-# stage4_tikv translates the transactional requests of TiKV's clients. The graders do not need it.
-tinykv_library(stage4_tikv
-  SOURCES extras/tikv/lock_messages.cc extras/tikv/tikv_locks.cc extras/tikv/tikv_reads.cc extras/tikv/tikv_writes.cc
-  DEPENDS lock_proto stage4_txn
-  SPEED hot)
-tinykv_test(stage4_tikv_test
-  SOURCES extras/tikv/tikv_calls_test.cc
-  DEPENDS stage4_tikv model_storage sim
-  LABELS stage4)
-
 # stage4_verified handles the requests for which a store must ask other regions.
 tinykv_library(stage4_verified SOURCES server/verified_calls.cc DEPENDS common_txn stage4_txn)
 
 # stage4-server is the server program.
 tinykv_library(stage4_program
-  SOURCES server/call_table.cc server/garbage_collector.cc server/stage4_program.cc server/storage_chain.cc
-  DEPENDS stage4_verified stage4_coprocessor stage4_tikv stage3_tikv stage3_scheduler_program
-  WITH_PRODUCT stage4_async stage4_leases stage4_locking stage4_scale stage4_raw stage4_serializable)
-tinykv_server(stage4-server SOURCES server/main.cc DEPENDS stage4_program)
+  SOURCES server/call_table.cc server/garbage_collector.cc server/stage4_program.cc
+  DEPENDS stage4_verified stage4_coprocessor stage3_scheduler_program)
+tinykv_server(stage4-server SOURCES server/main.cc DEPENDS stage4_program COURSE)
 
 tinykv_test(txn_ctl_test
   SOURCES server/check_ctl_test.cc server/txn_ctl_test.cc
   DEPENDS child_process common_client common_server common_toy_store PkgConfig::HTTPLIB
-  WITH_PRODUCT
   DEFINITIONS TINYKV_STORE_SERVER="stage4-server"
   RUNS tinykv-ctl stage4-server
   LABELS server)
-
-# tinykv-dev is a whole cluster in one process and in memory, for the tests of applications.
-tinykv_server(tinykv-dev
-  SOURCES extras/dev/dev_cluster.cc extras/dev/dev_main.cc
-  DEPENDS stage4_program
-  WITH_PRODUCT)
-
-tinykv_test(tinykv_dev_test
-  SOURCES extras/dev/dev_test.cc
-  DEPENDS child_process common_txn PkgConfig::HTTPLIB
-  RUNS tinykv-ctl tinykv-dev
-  LABELS server)
-
-if(TINYKV_PRODUCT)
-  add_subdirectory(product)
-endif()

@@ -181,15 +181,15 @@ jobs:
           git worktree add "$RUNNER_TEMP/old" 30b629e
           # The old release was written for the system's compiler.
           (cd "$RUNNER_TEMP/old" && CXX=/usr/bin/g++ cmake --preset release && cmake --build build/release --target $PROGRAMS)
-          cmake --preset release && cmake --build build/release --target $PROGRAMS product_regions_test simulation_test
+          cmake --preset release && cmake --build build/release --target $PROGRAMS database_regions_test simulation_test
       - run: TINYKV_OLD_PROGRAMS="$RUNNER_TEMP/old/build/release/bin" python3 -m unittest tests.cluster.test_upgrade
         working-directory: tools
       - run: |
           export TINYKV_FIRST_SEED=$((GITHUB_RUN_NUMBER * 1000 + 1)) TINYKV_TEST_SEEDS=$((GITHUB_RUN_NUMBER * 1000 + 1000))
-          build/release/bin/product_regions_test
+          build/release/bin/database_regions_test
           TINYKV_TEST_SEEDS=$((TINYKV_FIRST_SEED + 199)) build/release/bin/simulation_test --gtest_filter='Mistakes.*'
           TINYKV_TEST_SEEDS=$((TINYKV_FIRST_SEED + 27)) build/release/bin/simulation_test --gtest_filter='Overload.*:Growth.*'
-          build/release/bin/stage3_care_test --gtest_filter='LargeCluster.*'
+          build/release/bin/database_hooks_test --gtest_filter='LargeCluster.*'
 
   manual:
     name: manual (${{ matrix.scenarios }}) on Debian ${{ matrix.debian }}

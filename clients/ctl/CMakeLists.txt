@@ -18,14 +18,12 @@ tinykv_library(common_ctl
     session.cc
     time_text.cc
   DEPENDS ctl_records common_client common_config nlohmann_json::nlohmann_json PkgConfig::LIBEDIT
-  WITH_PRODUCT ctl_product
   SPEED cold)
 
 tinykv_library(ctl_files
   SOURCES load/json_pairs.cc load/pair_file.cc load/table_pairs.cc load/text_file.cc progress_bar.cc transfer_commands.cc
           txn_keys.cc
-  DEPENDS common_ctl common_txn Iconv::Iconv
-  WITH_PRODUCT ctl_backup ctl_sorted_load)
+  DEPENDS common_ctl common_txn Iconv::Iconv)
 
 tinykv_library(ctl_cluster
   SOURCES
@@ -46,19 +44,16 @@ tinykv_library(ctl_cluster
     txn_session.cc
     watch_command.cc
   DEPENDS ctl_files common_sql
-  WITH_PRODUCT ctl_lock_waits
   SPEED cold)
 
 # The hand-out of stage 1 lacks ctl_cluster.
 if(TARGET ctl_cluster)
   target_link_libraries(common_ctl PUBLIC ctl_cluster)
-  target_compile_definitions(common_ctl PRIVATE TINYKV_CTL_CLUSTER)
-endif()
-if(TINYKV_PRODUCT)
-  add_subdirectory(product)
+else()
+  tinykv_extend(common_ctl SOURCES only_keys.cc)
 endif()
 
-tinykv_program(tinykv-ctl SOURCES main.cc DEPENDS common_ctl SPEED cold)
+tinykv_program(tinykv-ctl SOURCES main.cc DEPENDS common_ctl SPEED cold COURSE)
 
 tinykv_test(tinykv_ctl_test
   SOURCES
@@ -66,7 +61,6 @@ tinykv_test(tinykv_ctl_test
     load/pair_file_test.cc
     progress_bar_test.cc
     region_commands_test.cc
-    repl_test.cc
     text_format_test.cc
     time_text_test.cc
     tinykv_ctl_test.cc

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "clients/ctl/additions.h"
 #include "clients/ctl/commands.h"
 #include "common/base/status.h"
 #include "common/config/config.h"
@@ -208,20 +209,10 @@ void AddKeyCommands(CLI::App& app, Arguments& arguments) {
   raw->callback([&arguments] { arguments.access = Access::kRaw; });
 }
 
-void AddAllCommands(CLI::App& app, Arguments& arguments) {
+void AddAllCommands(CLI::App& app, Arguments& arguments, const Additions& additions) {
   AddKeyCommands(app, arguments);
-#ifdef TINYKV_CTL_CLUSTER
-  AddTxnCommands(app, arguments);
-  AddTransferCommands(app, arguments);
-  AddClusterCommands(app, arguments);
-  AddRegionCommands(*app.add_subcommand("region", "List and change the regions of a cluster"),
-                    arguments);
-  AddSchedulerCommands(app, arguments);
-  AddRecordCommands(app, arguments);
-#endif
-#ifdef TINYKV_PRODUCT
-  AddOperatorCommands(app, arguments);
-#endif
+  AddCommandsOfClusters(app, arguments);
+  if (additions.add_commands != nullptr) additions.add_commands(app, arguments);
 }
 
 ExitCode RunCommand(Session& session, const Arguments& arguments) {

@@ -131,7 +131,7 @@ struct Arguments {
 };
 
 // Adds all groups of commands below that this program has.
-void AddAllCommands(CLI::App& app, Arguments& arguments);
+void AddAllCommands(CLI::App& app, Arguments& arguments, const Additions& additions);
 
 // Runs a parsed command. If it needs stores, and the session has a scheduler's address, finds them.
 ExitCode RunCommand(Session& session, const Arguments& arguments);
@@ -141,12 +141,11 @@ ExitCode RunCommand(Session& session, const Arguments& arguments);
 // a new one and new Arguments for each line.
 void AddKeyCommands(CLI::App& app, Arguments& arguments);
 
+// Adds all further groups in the same way. A hand-out of stage 1 has none; see only_keys.cc.
+void AddCommandsOfClusters(CLI::App& app, Arguments& arguments);
+
 // Adds the group txn in the same way.
 void AddTxnCommands(CLI::App& app, Arguments& arguments);
-
-// Adds doctor, recover, directory, restore, verify-backup, undo and completion in the same way.
-// Extends backup, dump and load, which must exist.
-void AddOperatorCommands(CLI::App& app, Arguments& arguments);
 
 // Adds load and dump in the same way.
 void AddTransferCommands(CLI::App& app, Arguments& arguments);

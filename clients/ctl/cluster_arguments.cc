@@ -193,4 +193,14 @@ void AddRegionCommands(CLI::App& app, Arguments& arguments) {
       &RunRegionRemovePeer);
 }
 
+void AddCommandsOfClusters(CLI::App& app, Arguments& arguments) {
+  AddTxnCommands(app, arguments);
+  AddTransferCommands(app, arguments);
+  AddClusterCommands(app, arguments);
+  AddRegionCommands(*app.add_subcommand("region", "List and change the regions of a cluster"),
+                    arguments);
+  AddSchedulerCommands(app, arguments);
+  AddRecordCommands(app, arguments);
+}
+
 }  // namespace tinykv::ctl

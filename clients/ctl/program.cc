@@ -10,6 +10,7 @@
 #include <iostream>
 #include <optional>
 #include <random>
+#include <set>
 #include <string>
 
 #include <CLI/CLI.hpp>
@@ -17,10 +18,12 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_replace.h"
+#include "clients/ctl/additions.h"
 #include "clients/ctl/arguments.h"
 #include "clients/ctl/line_editor.h"
 #include "clients/ctl/repl.h"
 #include "clients/ctl/session.h"
+#include "common/base/mutex.h"
 #include "common/base/status.h"
 #include "common/base/version.h"
 #include "common/client/cluster_binding.h"
@@ -29,6 +32,7 @@
 #include "common/env/file_system.h"
 #include "common/env/prepare_threads.h"
 #include "common/env/small_file.h"
+#include "common/security/certificates.h"
 
 namespace tinykv::ctl {
 namespace {
@@ -45,11 +49,7 @@ constexpr char kFooter[] =
     "  tinykv-ctl put photo --value-file photo.jpg\n"
     "  tinykv-ctl dump all.tsv && tinykv-ctl --address 10.0.0.7:20160 load all.tsv\n"
     "  tinykv-ctl cluster\n"
-#ifdef TINYKV_PRODUCT
-    "  tinykv-ctl backup --to monday && tinykv-ctl --address 10.0.0.7:20161 restore monday\n"
-#else
-    "  tinykv-ctl backup monday\n"
-#endif
+    "  {backup}\n"
     "  tinykv-ctl region list\n"
     "  tinykv-ctl region show --key hello\n"
     "  tinykv-ctl region split 1 m\n"
@@ -215,13 +215,13 @@ ExitCode RunSession(Session& session) {
             << ". Type help for the commands, Ctrl-D to end.\n";
   session.in = nullptr;
   LineEditor editor({.prompt = is_cluster ? "tinykv> " : Concat(address, "> "),
-                     .words = ReplWords(),
+                     .words = ReplWords(session.additions),
                      .history_path = DefaultHistoryPath()});
   RunRepl(session, [&] { return editor.Next(); });
   return ExitCode::kOk;  // The user has already seen the errors.
 }
 
-ExitCode Run(const GlobalOptions& options, const Arguments& arguments) {
+ExitCode Run(const GlobalOptions& options, const Arguments& arguments, const Additions& additions) {
   auto client_options = ClientOptionsOf(options);
   CommandDeadline deadline(SystemClock(), client_options.value_or(ClientOptions()).deadline,
                            options.deadline.has_value(), std::cerr);
@@ -240,7 +240,8 @@ ExitCode Run(const GlobalOptions& options, const Arguments& arguments) {
     std::cerr << "tinykv-ctl: " << MessageOf(client.status()) << '\n';
     return ExitCode::kError;
   }
-  Session session{.client = **client,
+  Session session{.additions = additions,
+                  .client = **client,
                   .options = *client_options,
                   .clock = SystemClock(),
                   .deadline = deadline,
@@ -254,7 +255,7 @@ ExitCode Run(const GlobalOptions& options, const Arguments& arguments) {
   return arguments.run != nullptr ? RunCommand(session, arguments) : RunSession(session);
 }
 
-int Main(int argc, char** argv) {
+int Main(int argc, char** argv, const Additions& additions) {
   CLI::App app(kDescription);
   // Allow --json after the command, too.
   app.fallthrough();
@@ -263,9 +264,10 @@ int Main(int argc, char** argv) {
   GlobalOptions options;
   AddGlobalOptions(app, options);
   Arguments arguments;
-  AddAllCommands(app, arguments);
+  AddAllCommands(app, arguments, additions);
   const CLI::App* const help = app.add_subcommand("help", "the same as --help");
-  app.footer(kFooter);                        // Set this last, because later commands inherit it.
+  // Set this last, because later commands inherit it.
+  app.footer(absl::StrReplaceAll(kFooter, {{"{backup}", additions.backup_example}}));
   const std::string whole_help = app.help();  // app.parse() changes the result of help().
   try {
     app.parse(argc, argv);
@@ -289,16 +291,33 @@ int Main(int argc, char** argv) {
     std::cerr << "tinykv-ctl: " << MissingCommandText(app) << "; see tinykv-ctl --help\n";
     return Exit(ExitCode::kError);
   }
-  return Exit(Run(options, arguments));
+  return Exit(Run(options, arguments, additions));
+}
+
+// Each attempt of a call fails for the same reason, so this prints a reason only once.
+void PrintRefusal(const std::string& reason) {
+  constexpr size_t kReasonsMax = 16;
+  struct Printed {
+    Mutex mutex;
+    std::set<std::string> reasons ABSL_GUARDED_BY(mutex);
+  };
+  // This is never destroyed, because gRPC's threads run until the process ends.
+  static Printed* const printed = std::make_unique<Printed>().release();
+  MutexLock lock(printed->mutex);
+  if (printed->reasons.size() == kReasonsMax || !printed->reasons.insert(reason).second) return;
+  std::fprintf(stderr, "tinykv-ctl: %s\n", reason.c_str());
 }
 
 }  // namespace
 
-int RunProgram(int argc, char** argv) {
+int RunProgram(int argc, char** argv, const Additions& additions) {
+  // gRPC would print a line for each failed attempt. The error of the command says the same.
+  setenv("GRPC_VERBOSITY", "NONE", /*replace=*/0);
+  ReportRefusedCertificates(PrintRefusal);
   PrepareThreads();
   // Keep gRPC running until the process ends. After a large request, its shutdown can take 10 s.
   grpc_init();
-  const int code = Main(argc, argv);
+  const int code = Main(argc, argv, additions);
   absl::Status status;
   if (!std::cout) status = DataLoss("standard output could not be written to its end");
   if (!std::cout.flush()) status.Update(ErrnoStatus("write", "standard output", errno));

@@ -3,7 +3,9 @@
 
 namespace tinykv::ctl {
 
+struct Additions;
+
 // Runs tinykv-ctl, and returns its exit status.
-int RunProgram(int argc, char** argv);
+int RunProgram(int argc, char** argv, const Additions& additions);
 
 }  // namespace tinykv::ctl

@@ -9,6 +9,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "clients/ctl/additions.h"
 #include "clients/ctl/commands.h"
 #include "clients/ctl/table.h"
 #include "clients/ctl/time_text.h"
@@ -19,9 +20,6 @@
 #include "common/client/txn/database.h"
 #include "common/storage/timestamp.h"
 #include "common/storage/txn_records.h"
-#ifdef TINYKV_PRODUCT
-#include "database/ctl/lock_waits.h"
-#endif
 
 namespace tinykv::ctl {
 namespace {
@@ -33,11 +31,6 @@ using txn::VersionKey;
 using txn::WriteRecord;
 
 constexpr size_t kValueColumnsMax = 40;
-
-#ifndef TINYKV_PRODUCT
-// No request waits in the stores of the course.
-kvextpb::LockWaitsResponse ReadLockWaits(const ClientOptions&, std::ostream&) { return {}; }
-#endif
 
 const char* NameOf(RecordKind kind) {
   switch (kind) {
@@ -228,7 +221,11 @@ absl::Status PrintLocks(Session& session, const Arguments& arguments) {
   while (found <= limit) {
     TKV_ASSIGN_OR_RETURN(const std::vector<KeyValue> page, scanner.Next());
     session.deadline.ForEachCall();  // The waits and each lock need further calls.
-    if (!waits) waits = ReadLockWaits(session.options, session.err);
+    if (!waits) {
+      // No request waits in the stores of the course.
+      const auto read = session.additions.read_lock_waits;
+      waits = read != nullptr ? read(session.options, session.err) : kvextpb::LockWaitsResponse();
+    }
     if (page.empty()) break;
     for (const KeyValue& pair : page) {
       std::string_view encoded = pair.key;

@@ -13,9 +13,9 @@ namespace {
 
 // Line parses one line of input: `app` defines the commands, and `arguments` receives the result.
 struct Line {
-  Line() : app("", "") {
+  explicit Line(const Additions& additions) : app("", "") {
     app.require_subcommand(0, 1);  // A key or a value may be equal to the name of a command.
-    AddAllCommands(app, arguments);
+    AddAllCommands(app, arguments, additions);
   }
 
   Arguments arguments;
@@ -34,7 +34,7 @@ void PrintHelp(Session& session) {
     padded.resize(std::max<size_t>(name.size() + 1, 10), ' ');
     session.out << "  " << padded << what << '\n';
   };
-  const Line line;
+  const Line line(session.additions);
   for (const CLI::App* command : Commands(line)) {
     print(command->get_name(), command->get_description());
   }
@@ -46,7 +46,7 @@ void PrintHelp(Session& session) {
 }  // namespace
 
 ExitCode RunWords(Session& session, std::vector<std::string> words) {
-  Line line;
+  Line line(session.additions);
   const std::string& command = words.front();
   if (line.app.get_subcommands([&](auto* known) { return known->check_name(command); }).empty()) {
     const std::string guess = SuggestionFor(line.app, words);
@@ -140,9 +140,9 @@ absl::StatusOr<std::vector<std::string>> SplitLine(std::string_view line) {
   return words;
 }
 
-std::vector<std::string> ReplWords() {
+std::vector<std::string> ReplWords(const Additions& additions) {
   std::vector<std::string> words = {"exit", "help", "quit"};
-  const Line line;
+  const Line line(additions);
   for (const CLI::App* command : Commands(line)) words.push_back(command->get_name());
   std::sort(words.begin(), words.end());
   return words;

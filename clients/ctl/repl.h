@@ -35,6 +35,6 @@ ExitCode RunWords(Session& session, std::vector<std::string> words);
 absl::StatusOr<std::vector<std::string>> SplitLine(std::string_view line);
 
 // Returns the words with which a line can begin.
-std::vector<std::string> ReplWords();
+std::vector<std::string> ReplWords(const Additions& additions);
 
 }  // namespace tinykv::ctl

@@ -25,12 +25,15 @@ class Database;
 
 namespace tinykv::ctl {
 
+struct Additions;
+
 // ExitCode is the result of a command and the exit status of the program. `tinykv-ctl cluster`
 // returns kNotFound if a store does not answer or has stopped, or if a region has no leader.
 enum class ExitCode { kOk = 0, kNotFound = 1, kError = 2 };
 
 // Session is passed to every command. Thread-safety: none.
 struct Session {
+  const Additions& additions;
   RawClient& client;
   const ClientOptions& options;  // the options of `client`
   const Clock& clock;
@@ -71,8 +74,8 @@ struct Session {
 
   // Returns the same session with other servers.
   Session With(RawClient& other, const ClientOptions& other_options) const {
-    return {other, other_options, clock,          deadline, out, err, json, in, show_progress,
-            {},    prints_utf8,   shortens_lists, explain};
+    return {additions,     other, other_options, clock,          deadline, out, err, json, in,
+            show_progress, {},    prints_utf8,   shortens_lists, explain};
   }
 
   // Returns how many rows a list may have, given the option --limit.

@@ -1,16 +1,13 @@
 // This file implements KeyAccess with transactions.
 #include <utility>
 
+#include "clients/ctl/additions.h"
 #include "clients/ctl/key_access.h"
 #include "clients/ctl/time_text.h"
 #include "common/base/status.h"
 #include "common/client/txn/blocking.h"
 #include "common/client/txn/database.h"
 #include "common/client/txn/txn_loader.h"
-#ifdef TINYKV_PRODUCT
-#include "database/backup/job_hold.h"
-#include "database/ctl/sorted_load.h"
-#endif
 
 namespace tinykv::ctl {
 namespace {
@@ -61,21 +58,18 @@ class TxnKeys final : public KeyAccess {
       return page;
     });
   }
-#ifdef TINYKV_PRODUCT
   absl::Status HoldForDump() override {
-    const auto note = [this](const std::string& text) {
-      session_.err << "tinykv-ctl: " << text << '\n';
-    };
+    const Additions& additions = session_.additions;
+    if (additions.hold_for_dump == nullptr) return absl::OkStatus();
     // If the hold comes too late, the stores refuse the scan and say why.
-    for (int left = moment_.empty() ? JobHold::kTimestampsMax : 1; left > 0 && !hold_; --left) {
+    for (int left = moment_.empty() ? additions.hold_attempts : 1; left > 0 && !hold_; --left) {
       timestamp_.reset();
       TKV_ASSIGN_OR_RETURN(const blocking::Snapshot snapshot, ReadSnapshot());
-      TKV_ASSIGN_OR_RETURN(
-          hold_, JobHold::Take(*database_, session_.options, {"dump", snapshot.timestamp(), note}));
+      TKV_ASSIGN_OR_RETURN(hold_,
+                           additions.hold_for_dump(*database_, session_, snapshot.timestamp()));
     }
     return absl::OkStatus();
   }
-#endif
   absl::Status DeleteAll(const std::vector<KeyValue>& pairs) override {
     const auto body = [&](blocking::Transaction& txn) {
       for (const KeyValue& pair : pairs) txn.Delete(pair.key);
@@ -84,9 +78,9 @@ class TxnKeys final : public KeyAccess {
     return blocking::Run(*database_, body).status();
   }
   absl::Status Load(PairSource source, const Progress& on_progress) override {
-#ifdef TINYKV_PRODUCT
-    if (may_read_ahead_) return LoadSorted(*database_, session_.options, source, on_progress);
-#endif
+    if (const auto load = session_.additions.load_sorted; load != nullptr && may_read_ahead_) {
+      return load(*database_, session_.options, source, on_progress);
+    }
     TxnLoader loader(*database_, {.on_progress = on_progress});
     return LoadWith(loader, source);
   }
@@ -122,9 +116,7 @@ class TxnKeys final : public KeyAccess {
   std::optional<uint64_t> timestamp_;
   // A short scan of the current data needs no hold.
   Duration next_hold_ = clock_.Now() + (moment_.empty() ? kHoldInterval : Duration::zero());
-#ifdef TINYKV_PRODUCT
-  std::unique_ptr<JobHold> hold_;
-#endif
+  std::shared_ptr<void> hold_;
 };
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
+#include "clients/ctl/additions.h"
 #include "clients/ctl/commands.h"
 #include "clients/ctl/line_editor.h"
 #include "clients/ctl/text_format.h"
@@ -57,35 +58,34 @@ struct TxnSession::Command {
   size_t args_min;
   size_t args_max;
   absl::Status (TxnSession::*run)(const Args& args);
+  bool needs_locks = false;  // see Additions::has_locks
 };
 
-const std::vector<TxnSession::Command>& TxnSession::Commands() {
-  static const std::vector<Command> kCommands = {
+std::vector<TxnSession::Command> TxnSession::Commands() const {
+  std::vector<Command> commands = {
       {"begin", "begin [LEVEL]", "Begin a transaction: serializable or snapshot", 0, 1,
        &TxnSession::Begin},
       {"get", "get KEY", "Print the value of a key", 1, 1, &TxnSession::Get},
-#ifdef TINYKV_PRODUCT
       {"get-for-update", "get-for-update KEY",
-       "Wait for a key, lock it, and print its newest value", 1, 1, &TxnSession::GetForUpdate},
-#endif
+       "Wait for a key, lock it, and print its newest value", 1, 1, &TxnSession::GetForUpdate,
+       true},
       {"scan", "scan [START [END]]", "List keys and values", 0, 2, &TxnSession::Scan},
       {"put", "put KEY VALUE", "Set the value of a key", 2, 2, &TxnSession::Put},
       {"delete", "delete KEY", "Remove a key", 1, 1, &TxnSession::Delete},
-#ifdef TINYKV_PRODUCT
       {"add", "add KEY N", "Wait for a counter, add to it, and print the sum", 2, 2,
-       &TxnSession::Add},
+       &TxnSession::Add, true},
       {"delete-range", "delete-range START END", "Remove the keys from START on and before END", 2,
-       2, &TxnSession::DeleteRange},
-#endif
+       2, &TxnSession::DeleteRange, true},
       {"lock", "lock KEY", "Fail if another transaction writes the key", 1, 1, &TxnSession::Lock},
       {"commit", "commit", "Make the writes visible to all", 0, 0, &TxnSession::Commit},
       {"rollback", "rollback", "Forget the writes", 0, 0, &TxnSession::RollBack},
       {"help", "help", "Show this list", 0, 0, &TxnSession::Help},
   };
-  return kCommands;
+  if (!session_.additions.has_locks) std::erase_if(commands, std::mem_fn(&Command::needs_locks));
+  return commands;
 }
 
-std::vector<std::string> TxnSession::Words() {
+std::vector<std::string> TxnSession::Words() const {
   std::vector<std::string> words = {"quit"};
   for (const Command& command : Commands()) words.push_back(command.name);
   return words;
@@ -130,7 +130,7 @@ ExitCode RunTxnSession(Session& session, const Arguments& arguments) {
   if (is_script) return txn.Run(LinesOf(*session.in));
   session.out << "Write begin to begin a transaction, help for the commands, Ctrl-D to end.\n";
   LineEditor editor(
-      {.prompt = "txn> ", .words = TxnSession::Words(), .history_path = DefaultHistoryPath()});
+      {.prompt = "txn> ", .words = txn.Words(), .history_path = DefaultHistoryPath()});
   txn.Run([&] { return editor.Next(); });
   return ExitCode::kOk;  // The user has already seen the errors.
 }
@@ -232,7 +232,6 @@ absl::Status TxnSession::Delete(const Args& args) {
   return absl::OkStatus();
 }
 
-#ifdef TINYKV_PRODUCT
 absl::Status TxnSession::Add(const Args& args) {
   TKV_RETURN_IF_ERROR(CheckBegun());
   TKV_ASSIGN_OR_RETURN(std::string key, KeyToWrite(args[0]));
@@ -252,7 +251,6 @@ absl::Status TxnSession::DeleteRange(const Args& args) {
   if (!end.empty() && end < start) return InvalidArgument("the range ends before its start");
   return WaitFor(InlineExecutor(), txn_->DeleteRange(std::move(start), std::move(end)));
 }
-#endif
 
 absl::Status TxnSession::Lock(const Args& args) {
   TKV_RETURN_IF_ERROR(CheckBegun());

@@ -24,13 +24,13 @@ class TxnSession {
   ExitCode Run(const LineSource& next_line);
 
   // Returns the words with which a line can begin.
-  static std::vector<std::string> Words();
+  std::vector<std::string> Words() const;
 
  private:
   using Args = std::vector<std::string>;
   // Command is a word with the number of arguments that may follow it.
   struct Command;
-  static const std::vector<Command>& Commands();
+  std::vector<Command> Commands() const;
 
   absl::Status RunLine(Args words);
 

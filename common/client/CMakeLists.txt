@@ -25,15 +25,11 @@ tinykv_library(common_client
     scheduler_members.cc
     server_link.cc
     store_routes.cc
-  DEPENDS common_credentials common_storage common_region_routes cluster_stub_proto
-  WITH_PRODUCT product/call_stream.cc product/region_lookup.cc product/shortcuts.cc product/throttle.cc)
-if(TINYKV_PRODUCT)
-  add_subdirectory(product)
+  DEPENDS common_credentials common_storage common_region_routes cluster_stub_proto)
+if(NOT TINYKV_HAS_DATABASE)
+  tinykv_extend(common_client SOURCES no_shortcuts.cc)
 endif()
 
-set(txn_product product/async_commit.cc product/locking.cc product/pessimistic_locks.cc
-  product/range_calls.cc product/range_set.cc product/reservation.cc product/serializable_commit.cc)
-list(TRANSFORM txn_product PREPEND ../)
 add_subdirectory(txn)  # transactions
 
 tinykv_test(common_client_test

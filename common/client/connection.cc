@@ -29,12 +29,6 @@ absl::Status CheckOptions(const ClientOptions& options) {
 
 }  // namespace
 
-#ifndef TINYKV_PRODUCT
-std::unique_ptr<Shortcuts> Shortcuts::Make(const ClientOptions&, ClusterRoutes&) {
-  return std::make_unique<Shortcuts>();
-}
-#endif
-
 absl::StatusOr<std::unique_ptr<Connection>> Connection::Open(const ClientOptions& options) {
   TKV_RETURN_IF_ERROR(CheckOptions(options));
   const ClientOptions bound = WithBinding(options);

@@ -1,8 +1,8 @@
 // Shortcuts are faster ways for a Connection to send requests and to find regions. They also hold
 // requests back while a store is overloaded.
 //
-// This class has none, which is enough for the course. product/ has those of the product. Hand-outs
-// lack that folder, so students need not compile it.
+// This class has none, which is enough for the course. database/client/ defines Make() for the
+// database, and no_shortcuts.cc for a tree without that folder.
 //
 // Thread-safety: safe.
 #pragma once

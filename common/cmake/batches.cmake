@@ -16,19 +16,21 @@ endfunction()
 # A program that needs one of these libraries gets its whole batch, and all that this needs. No grader may get more of a
 # student's files in this way, because one that does not compile would cost the points of another part.
 if(NOT EXISTS ${PROJECT_SOURCE_DIR}/engine-track)
-  tinykv_large_batch(engine_batch lsm_format lsm_memtable lsm_version lsm lsm_product)
+  tinykv_large_batch(engine_batch lsm_format lsm_memtable lsm_version lsm)
 endif()
 tinykv_large_batch(stage1_batch stage1_raw stage1_engine)
 tinykv_large_batch(scheduler_batch stage3_scheduler stage3_scheduler_service)
-tinykv_large_batch(stage3_warm_batch stage3_region_changes stage3_raw stage3_tikv stage3_checks stage3_deadlocks
-  stage3_program stage3_scheduler_program)
-tinykv_large_batch(stage3_care_batch stage3_caller stage3_history stage3_ranges stage3_rebuild stage3_care
+tinykv_large_batch(stage3_batch stage3_region_changes stage3_raw stage3_program stage3_scheduler_program
   stage3_cluster_json)
-tinykv_large_batch(stage4_hot_batch stage4_tikv stage4_locks)
-tinykv_large_batch(stage4_warm_batch stage4_verified stage4_program stage4_locking stage4_ranges stage4_scale stage4_raw
-  stage4_async stage4_leases tinykv_raw_key_space)
-tinykv_large_batch(ctl_warm_batch ctl_records ctl_files ctl_backup ctl_undo ctl_sorted_load)
-tinykv_large_batch(ctl_cold_batch common_ctl ctl_cluster ctl_product ctl_lock_waits)
+tinykv_large_batch(stage4_batch stage4_verified stage4_program)
+tinykv_large_batch(ctl_warm_batch ctl_records ctl_files)
+tinykv_large_batch(ctl_cold_batch common_ctl ctl_cluster)
+tinykv_large_batch(database_hooks_batch tikv_raw cluster_caller database_holds database_services database_recovery
+  database_checks database_deadlocks database_hooks)
+tinykv_large_batch(database_hot_batch tikv_txn database_locks)
+tinykv_large_batch(database_store_batch database_async database_history database_leases database_large_data
+  database_raw_keys database_store)
+tinykv_large_batch(backup_batch ctl_backup ctl_undo ctl_sorted_load)
 tinykv_large_batch(raft_tasks_batch raft_world stage2a_tasks)
 tinykv_large_batch(store_process_batch store_process leader_faults)
 tinykv_large_batch(scheduler_tasks_batch scheduler_world stage3c_tasks)
@@ -36,12 +38,12 @@ tinykv_large_batch(scheduler_tasks_batch scheduler_world stage3c_tasks)
 # These tests become one program. Their own names are links to it.
 tinykv_large_batch(common_test wire_test common_server_test common_client_test shortcuts_test common_txn_test)
 tinykv_large_batch(lsm_test lsm_format_test lsm_memtable_test lsm_version_test lsm_db_test lsm_db_stress_test
-  lsm_product_test)
+  tiered_planner_test)
 tinykv_large_batch(stage2_test raft_parts_test raft_node_test raft_wire_test raft_core_test raftstore_test)
 tinykv_large_batch(stage3_test stage3_raft_test stage3_scheduler_test stage3_scheduler_service_test stage3_raftstore_test
-  stage3_raw_test region_changes_test cluster_json_test stage3_care_test stage3_history_test)
-tinykv_large_batch(stage4_test stage4_txn_test stage4_tikv_test stage4_locks_test stage4_scale_test stage4_raw_test
-  stage4_async_test stage4_leases_test)
+  stage3_raw_test tikv_raw_test region_changes_test cluster_json_test database_hooks_test database_holds_test)
+tinykv_large_batch(stage4_test stage4_txn_test tikv_txn_test database_locks_test database_large_data_test database_raw_test
+  database_async_test database_leases_test)
 
 # A hand-out lists the files that students edit.
 set(TINYKV_STUDENT_FILES "")

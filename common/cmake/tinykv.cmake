@@ -32,10 +32,10 @@ set(TINYKV_SANITIZE "" CACHE STRING "sanitizer to build with: empty, address or 
 option(TINYKV_WITH_GRPC "build what needs gRPC: server, client, stages" ON)
 option(TINYKV_WITH_PROTOBUF "without gRPC: build part 2a, which needs only protobuf" OFF)
 
-# The folders named product/ have what the course does not need. A hand-out lacks them.
-option(TINYKV_PRODUCT "build the folders named product/" ON)
-if(EXISTS ${PROJECT_SOURCE_DIR}/HANDOUT)
-  set(TINYKV_PRODUCT OFF)
+# A hand-out lacks database/ and the other folders above the course.
+set(TINYKV_HAS_DATABASE OFF)
+if(EXISTS ${PROJECT_SOURCE_DIR}/database/CMakeLists.txt AND NOT EXISTS ${PROJECT_SOURCE_DIR}/HANDOUT)
+  set(TINYKV_HAS_DATABASE ON)
 endif()
 
 include(${CMAKE_CURRENT_LIST_DIR}/dependencies.cmake)
@@ -115,22 +115,8 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/HANDOUT)
 endif()
 
 # Parses the arguments of a library, a program or a test into ARG_SOURCES, ARG_DEPENDS and so on.
-#
-# The keyword WITH_PRODUCT may be followed by sources and libraries. If TINYKV_PRODUCT is on, the target gets them, and
-# the macro of that name. Other targets do not get the macro, so the course and its hand-outs share a compiler cache.
 macro(tinykv_parse_target default_speed)
-  cmake_parse_arguments(ARG "" "SPEED" "SOURCES;DEPENDS;DEFINITIONS;LABELS;RUNS;WITH_PRODUCT"
-    SPEED ${default_speed} ${ARGN})
-  if(TINYKV_PRODUCT AND (ARG_WITH_PRODUCT OR "WITH_PRODUCT" IN_LIST ARG_KEYWORDS_MISSING_VALUES))
-    list(APPEND ARG_DEFINITIONS TINYKV_PRODUCT)
-    foreach(item ${ARG_WITH_PRODUCT})
-      if(item MATCHES "[.]cc$")
-        list(APPEND ARG_SOURCES ${item})
-      else()
-        list(APPEND ARG_DEPENDS ${item})
-      endif()
-    endforeach()
-  endif()
+  cmake_parse_arguments(ARG "COURSE" "SPEED" "SOURCES;DEPENDS;DEFINITIONS;LABELS;RUNS" SPEED ${default_speed} ${ARGN})
 endmacro()
 
 # tinykv_library(NAME SOURCES a.cc b.cc DEPENDS other_targets [SPEED hot]) creates a static library. It is warm by
@@ -154,6 +140,18 @@ function(tinykv_library name)
   file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
   list(TRANSFORM ARG_SOURCES PREPEND "${folder}/")
   set_target_properties(${name} PROPERTIES TINYKV_SOURCES "${ARG_SOURCES}")
+endfunction()
+
+# tinykv_extend(NAME SOURCES a.cc DEPENDS …) adds to a library, also to one of another folder.
+function(tinykv_extend name)
+  tinykv_parse_target(warm ${ARGN})
+  set(owner ${name})
+  if(TINYKV_BATCH_OF_${name})
+    set(owner ${TINYKV_BATCH_OF_${name}})
+  endif()
+  tinykv_add_to_batch(${owner} "${ARG_SOURCES}" sources)
+  target_sources(${name} PRIVATE ${sources})
+  target_link_libraries(${name} PUBLIC ${ARG_DEPENDS})
 endfunction()
 
 # tinykv_sync_points(NAME LIBRARIES lsm … SOURCES a.cc … DEPENDS …) creates a library from the sources of other
@@ -196,10 +194,19 @@ file(GENERATE OUTPUT ${PROJECT_BINARY_DIR}/commit.cc
 add_library(tinykv_commit OBJECT ${PROJECT_BINARY_DIR}/commit.cc)
 
 # tinykv_program(NAME SOURCES main.cc DEPENDS …) creates an executable in <build>/bin, or adds to it.
+#
+# COURSE marks a program that database/ builds, too, with more parts. In a tree with that folder, the marked one is called
+# course-NAME, and is built only on request.
 function(tinykv_program name)
   tinykv_parse_target(warm ${ARGN})
+  set(on_request "")
+  if(ARG_COURSE AND TINYKV_HAS_DATABASE)
+    set(name course-${name})
+    set(on_request EXCLUDE_FROM_ALL)
+  endif()
+  set(program ${name} PARENT_SCOPE)
   if(NOT TARGET ${name})
-    add_executable(${name})
+    add_executable(${name} ${on_request})
     tinykv_speed(${name} ${ARG_SPEED})
   endif()
   tinykv_add_to_batch(${name} "${ARG_SOURCES}" sources)
@@ -216,8 +223,8 @@ endfunction()
 function(tinykv_server name)
   tinykv_program(${name} ${ARGN})
   if(TINYKV_SANITIZE STREQUAL "")
-    target_link_libraries(${name} PRIVATE tinykv_allocator)
-    set_target_properties(${name} PROPERTIES TINYKV_ARCHIVES "${TINYKV_GRPC_ARCHIVE}")
+    target_link_libraries(${program} PRIVATE tinykv_allocator)
+    set_target_properties(${program} PROPERTIES TINYKV_ARCHIVES "${TINYKV_GRPC_ARCHIVE}")
   endif()
 endfunction()
 
@@ -244,7 +251,7 @@ function(tinykv_test name)
     add_dependencies(${program} ${ARG_RUNS})
   endif()
   file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
-  if("server" IN_LIST ARG_LABELS OR folder MATCHES "^(graders|tools)/")
+  if("server" IN_LIST ARG_LABELS OR folder MATCHES "^(graders|tools|tests|benchmarks)(/|$)")
     list(APPEND ARG_LABELS slow)
   elseif(NOT "slow" IN_LIST ARG_LABELS)
     list(APPEND ARG_LABELS quick)

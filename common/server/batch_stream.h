@@ -27,6 +27,7 @@
 #include "common/base/mutex.h"
 #include "common/base/status.h"
 #include "common/env/burst.h"
+#include "common/server/gzip.h"
 #include "common/server/rpc.h"
 #include "common/transport/wire_bytes.h"
 
@@ -131,9 +132,8 @@ class BatchStream final : public Rpc::StreamReactor {
       calls.push_back(std::make_unique<Call>(*this, id, method, request));
     };
     MemoryBudget::Reservation expanded;
-    TKV_RETURN_IF_ERROR(ExpandMessage(request_bytes_,
-                                      kCompressedRequestsMax * rules_.request_bytes_max,
-                                      rules_.requests, expanded));
+    TKV_RETURN_IF_ERROR(Gunzip(request_bytes_, kCompressedRequestsMax * rules_.request_bytes_max,
+                               rules_.requests, expanded));
     TKV_RETURN_IF_ERROR(Protocol::Read(request_bytes_, add));
     for (const std::unique_ptr<Call>& call : calls) {
       if (!call->Reserve()) return Unavailable("other requests use up the memory");

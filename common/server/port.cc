@@ -24,10 +24,8 @@
 #include "common/server/connection_watch.h"
 #include "common/server/refused_stream.h"
 #include "common/server/server.h"
-#include "common/transport/wire_bytes.h"
-#ifdef TINYKV_PRODUCT
 #include "common/server/unknown_calls.h"
-#endif
+#include "common/transport/wire_bytes.h"
 
 namespace tinykv {
 namespace {
@@ -66,9 +64,6 @@ void Configure(const ServerOptions& options, bool has_batches, grpc::ServerBuild
   // gRPC must not expand requests, because it would check their size only afterwards.
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
   builder.SetCompressionAlgorithmSupportStatus(GRPC_COMPRESS_DEFLATE, false);
-#ifndef TINYKV_PRODUCT
-  builder.SetCompressionAlgorithmSupportStatus(GRPC_COMPRESS_GZIP, false);
-#endif
 }
 
 // WithoutReflection removes the plugins that gRPC adds to every server.
@@ -133,12 +128,10 @@ class GrpcPort final : public Port {
     grpc::ServerBuilder builder;
     Configure(options, std::ranges::any_of(rpcs, &Rpc::carries_batches), builder);
     main_.services = MakeServices(std::move(rpcs), rules);
-#ifdef TINYKV_PRODUCT
     auto unknown_calls = std::make_unique<UnknownCalls>();
     unknown_calls->unavailable_reason = options.unavailable_reason;
     builder.RegisterCallbackGenericService(unknown_calls.get());
     main_.other_calls = std::move(unknown_calls);
-#endif
     main_.Open(builder, rules.guard);
     main_.server->GetHealthCheckService()->SetServingStatus(kServiceName, true);
     const ConnectionLimits limits = {.connections_max = options.connections_max,

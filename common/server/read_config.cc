@@ -13,9 +13,7 @@
 #include "common/base/status.h"
 #include "common/base/version.h"
 #include "common/config/original_flags.h"
-#ifdef TINYKV_PRODUCT
 #include "common/server/process_usage.h"
-#endif
 
 namespace tinykv {
 namespace {
@@ -55,12 +53,8 @@ absl::Status FindOwnNumber(const Config& config, ServerConfig::Cluster& cluster)
 
 // Returns the memory limit of the container or the unit, or 0 if there is none.
 uint64_t MemoryLimit() {
-#ifdef TINYKV_PRODUCT
-  if (const load::ProcessUsage usage = load::ReadProcessUsage(); usage.has_memory_limit) {
-    return usage.memory_bytes_max;
-  }
-#endif
-  return 0;
+  const load::ProcessUsage usage = load::ReadProcessUsage();
+  return usage.has_memory_limit ? usage.memory_bytes_max : 0;
 }
 
 }  // namespace

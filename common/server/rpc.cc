@@ -15,13 +15,11 @@
 #include "common/base/status.h"
 #include "common/security/accounts.h"
 #include "common/security/guard.h"
+#include "common/server/gzip.h"
 #include "common/server/refused_stream.h"
 #include "common/storage/region_error.h"
 #include "common/transport/wire_bytes.h"
 #include "proto/kvrpcpb.pb.h"
-#ifdef TINYKV_PRODUCT
-#include "common/server/gzip.h"
-#endif
 
 namespace tinykv {
 namespace {
@@ -58,7 +56,7 @@ class GrpcCall final : public UnaryCall, public grpc::MessageHolder<Bytes, Bytes
   }
 
   absl::Status Expand(CallRules& rules) {
-    return ExpandMessage(request_bytes_, rules.request_bytes_max, rules.requests, expanded_);
+    return Gunzip(request_bytes_, rules.request_bytes_max, rules.requests, expanded_);
   }
 
   void Release() override { delete this; }
@@ -229,17 +227,6 @@ Rpc::Unary ByRole(Role role, Rpc::Unary trusted, Rpc::Unary other) {
     call.CheckRole(role).ok() ? trusted(call) : other(call);
   };
 }
-
-#ifdef TINYKV_PRODUCT
-absl::Status ExpandMessage(Bytes& bytes, uint64_t bytes_max, MemoryBudget& budget,
-                           MemoryBudget::Reservation& memory) {
-  return Gunzip(bytes, bytes_max, budget, memory);
-}
-#else
-absl::Status ExpandMessage(Bytes&, uint64_t, MemoryBudget&, MemoryBudget::Reservation&) {
-  return absl::OkStatus();
-}
-#endif
 
 absl::Status ParseMessage(grpc::ByteBuffer& bytes, google::protobuf::Message& message) {
   // Most requests arrive in one piece. Protobuf parses this faster than gRPC's stream of pieces.

@@ -16,7 +16,7 @@
 
 #include "absl/status/status.h"
 #include "common/security/role.h"
-#include "common/server/admission.h"
+#include "common/server/admission/admission.h"
 #include "common/server/memory_budget.h"
 #include "common/transport/stream_handlers.h"
 
@@ -122,9 +122,6 @@ struct Rpc {
 // Returns an rpc that runs `trusted` for callers that have `role`, and `other` for all others.
 Rpc::Unary ByRole(Role role, Rpc::Unary trusted, Rpc::Unary other);
 
-// Expands `bytes` if they are compressed. See product/gzip.h; without that file, gRPC refuses them.
-absl::Status ExpandMessage(grpc::ByteBuffer& bytes, uint64_t bytes_max, MemoryBudget& budget,
-                           MemoryBudget::Reservation& memory);
 // Parses `bytes`, which are empty afterwards. Errors: kInvalidArgument, naming the type.
 absl::Status ParseMessage(grpc::ByteBuffer& bytes, google::protobuf::Message& message);
 // Serializes `message` into the empty buffer `bytes`.

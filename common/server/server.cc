@@ -14,6 +14,7 @@
 #include "common/base/log.h"
 #include "common/base/status.h"
 #include "common/security/guard.h"
+#include "common/server/batch_calls.h"
 #include "common/server/connection_watch.h"
 #include "common/server/descriptor_limit.h"
 #include "common/server/handler_runner.h"
@@ -23,9 +24,6 @@
 #include "common/server/rpc.h"
 #include "common/server/tinykv_service.h"
 #include "common/transport/store_identity.h"
-#ifdef TINYKV_PRODUCT
-#include "common/server/batch_calls.h"
-#endif
 
 namespace tinykv {
 namespace {
@@ -74,10 +72,8 @@ struct Server::State {
               .request_bytes_max = options.message_bytes_max},
         gate(options.requests_in_flight_max),
         collector(metrics.AddCollector([this](MetricSink& sink) { Collect(sink); })) {
-#ifdef TINYKV_PRODUCT
     admission = Admission::Make(gate, metrics, clock);
     rules.admission = admission.get();
-#endif
   }
 
   void Collect(MetricSink& sink) const {
@@ -172,12 +168,10 @@ absl::Status Server::Start() {
   }
   std::ranges::move(TinyKvRpcs(state.handlers, state.runner), std::back_inserter(rpcs));
   std::ranges::move(state.added_rpcs, std::back_inserter(rpcs));
-#ifdef TINYKV_PRODUCT
   AddBatchCalls(state.options.message_bytes_max, rpcs);
   if (!state.options.unavailable_reason.empty()) {
     std::erase_if(rpcs, [](const Rpc& rpc) { return !rpc.path.ends_with("/StoreStatus"); });
   }
-#endif
   state.address = clients->address();
   clients->Serve(std::move(rpcs), state.options, state.rules, *state.watch);
   state.ports.push_back(std::move(clients));

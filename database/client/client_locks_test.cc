@@ -1,5 +1,5 @@
 // These tests cover the locks and the reads of the client library.
-#include "database/client/one_store.h"
+#include "database/client/one_store_test_util.h"
 
 namespace tinykv::grading::one_store {
 namespace {

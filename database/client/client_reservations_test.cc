@@ -1,7 +1,7 @@
 // These tests run a slow serializable report, while a shop keeps changing what the report reads.
 #include <algorithm>
 
-#include "database/client/one_store.h"
+#include "database/client/one_store_test_util.h"
 
 namespace tinykv::grading::one_store {
 namespace {

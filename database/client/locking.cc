@@ -99,6 +99,8 @@ class ProductLocking final : public ClientLocking {
 
 }  // namespace
 
+IsolationLevel DefaultIsolation() { return IsolationLevel::kSerializable; }
+
 std::unique_ptr<ClientLocking> ClientLocking::Make(Services& services) {
   if (!services.cluster.has_locking()) return nullptr;
   return std::make_unique<ProductLocking>(services);

@@ -1,7 +1,7 @@
 // These tests compare Transaction::ReadAndLock() with the two calls that it replaces.
 #include <tuple>
 
-#include "database/client/one_store.h"
+#include "database/client/one_store_test_util.h"
 
 namespace tinykv::grading::one_store {
 namespace {

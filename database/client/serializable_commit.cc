@@ -27,6 +27,8 @@ class RecordedRanges final : public RecordedReads {
     keys_.Add(std::move(start), std::move(end));
   }
 
+  std::map<std::string, std::string> Ranges() override { return Copy().ranges(); }
+
   RangeSet Copy() {
     MutexLock lock(mutex_);
     return keys_;

@@ -4,8 +4,12 @@
 
 #include "clients/ctl/commands.h"
 #include "database/backup/continuous_commands.h"
+#include "database/backup/job_hold.h"
+#include "database/ctl/additions.h"
 #include "database/ctl/dump_sums.h"
+#include "database/ctl/lock_waits.h"
 #include "database/ctl/operator_commands.h"
+#include "database/ctl/sorted_load.h"
 
 namespace tinykv::ctl {
 namespace {
@@ -220,8 +224,18 @@ void AddGcCommands(CLI::App& app, Arguments& arguments) {
   });
 }
 
-}  // namespace
+absl::StatusOr<std::shared_ptr<void>> HoldForDump(Database& database, const Session& session,
+                                                  uint64_t timestamp) {
+  const auto note = [&session](const std::string& text) {
+    session.err << "tinykv-ctl: " << text << '\n';
+  };
+  TKV_ASSIGN_OR_RETURN(std::shared_ptr<void> hold,
+                       JobHold::Take(database, session.options, {"dump", timestamp, note}));
+  return hold;
+}
 
+// Adds doctor, recover, directory, restore, verify-backup, undo and completion. Extends backup,
+// dump and load.
 void AddOperatorCommands(CLI::App& app, Arguments& arguments) {
   arguments.explain = &ExplainOutage;
   arguments.publish_dump = &PublishDump;
@@ -254,5 +268,17 @@ void AddOperatorCommands(CLI::App& app, Arguments& arguments) {
   completion->footer("For example, add this to ~/.bashrc: source <(tinykv-ctl completion bash)");
   arguments.commands = &app;
 }
+
+}  // namespace
+
+const Additions kDatabaseAdditions = {
+    .add_commands = AddOperatorCommands,
+    .backup_example =
+        "tinykv-ctl backup --to monday && tinykv-ctl --address 10.0.0.7:20161 restore monday",
+    .has_locks = true,
+    .read_lock_waits = ReadLockWaits,
+    .hold_for_dump = HoldForDump,
+    .hold_attempts = JobHold::kTimestampsMax,
+    .load_sorted = LoadSorted};
 
 }  // namespace tinykv::ctl

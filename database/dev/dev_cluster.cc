@@ -13,9 +13,10 @@
 #include "common/client/raw_client.h"
 #include "common/client/scheduler_connection.h"
 #include "common/env/wait_for.h"
+#include "database/server/additions.h"
+#include "database/server/store_program.h"
 #include "stage3-multiraft/server/scheduler_program.h"
 #include "stage3-multiraft/server/stage3_program.h"
-#include "stage4-txn/server/stage4_program.h"
 
 namespace tinykv {
 namespace {
@@ -121,7 +122,6 @@ absl::Status DevCluster::StartScheduler() {
   ShortenElections(config.raft);
   PortReservation raw_reservation;
   raw_scheduler_address_ = address;
-#ifdef TINYKV_PRODUCT
   if (!options_.raw) {
     TKV_ASSIGN_OR_RETURN(raw_scheduler_address_, raw_reservation.Reserve(options_.raw_port));
     if (raw_scheduler_address_ == address)
@@ -130,8 +130,7 @@ absl::Status DevCluster::StartScheduler() {
     config.scheduler.raw_port_offset =
         uint64_t{ParseAddress(raw_scheduler_address_)->port} - ParseAddress(address)->port;
   }
-#endif
-  return StartMember(SchedulerProgram(), std::move(config));
+  return StartMember(SchedulerProgram(DatabaseAdditions::Get()), std::move(config));
 }
 
 absl::Status DevCluster::StartStore(uint64_t number) {
@@ -142,7 +141,8 @@ absl::Status DevCluster::StartStore(uint64_t number) {
   config.cluster.scheduler = scheduler_address();
   config.cluster.region_bytes = options_.region_bytes;
   if (options_.stores == 1) ShortenElections(config.raft);
-  return StartMember(options_.raw ? Stage3Program() : Stage4Program(), std::move(config));
+  return StartMember(options_.raw ? Stage3Program(DatabaseAdditions::Get()) : StoreProgram(),
+                     std::move(config));
 }
 
 ServerConfig DevCluster::ConfigFor(const std::string& name, const std::string& address) {

@@ -17,6 +17,7 @@
 #include "database/regions/load/load_service.h"
 #include "database/regions/merges/merge_policy.h"
 #include "database/regions/placement/load_policy.h"
+#include "database/server/additions.h"
 #include "database/server/scheduler_services.h"
 #include "database/txn/deadlocks/deadlock_service.h"
 #include "stage2-raftkv/server/store_server.h"
@@ -300,9 +301,11 @@ class ServedRegistrar final : public SchedulerHooks {
 
 namespace tinykv {
 
-std::unique_ptr<SchedulerHooks> MakeSchedulerHooks(const ServerConfig& config, Executor& actor,
-                                                   const Clock& clock, uint64_t seed,
-                                                   bool has_stores) {
+std::unique_ptr<SchedulerHooks> DatabaseAdditions::MakeSchedulerHooks(const ServerConfig& config,
+                                                                      Executor& actor,
+                                                                      const Clock& clock,
+                                                                      uint64_t seed,
+                                                                      bool has_stores) const {
   const control::Registrar::Options options = {
       .seed = seed,
       .format_level_max = static_cast<uint32_t>(config.scheduler.format_level_max),

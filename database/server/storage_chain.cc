@@ -3,17 +3,14 @@
 #include <chrono>
 #include <utility>
 
-#ifdef TINYKV_PRODUCT
 #include "database/history/history_calls.h"
 #include "database/txn/large_data/ingesting_storage.h"
 #include "database/txn/leases/timestamp_leases.h"
 #include "database/txn/locks/memory_locks.h"
 #include "database/upgrades/format_level.h"
-#endif
 
 namespace tinykv::txn {
 
-#ifdef TINYKV_PRODUCT
 namespace {
 
 // Puts a new storage on top of the chain, and returns it.
@@ -59,11 +56,9 @@ HistoryGuard::AskBreaks BreaksOfScheduler(const StoreParts& parts) {
 }
 
 }  // namespace
-#endif
 
-StorageChain MakeStorageChain(const StoreParts& parts, [[maybe_unused]] Executor& executor) {
+StorageChain MakeStorageChain(const StoreParts& parts, Executor& executor) {
   StorageChain chain = {.top = &parts.storage};
-#ifdef TINYKV_PRODUCT
   // Without a scheduler, a store ingests nothing, and nothing changes old versions.
   if (parts.store != nullptr) {
     AddOnTop<TimestampLeases>(chain, parts.store->views(), parts.new_timestamp, SystemClock(),
@@ -75,7 +70,6 @@ StorageChain MakeStorageChain(const StoreParts& parts, [[maybe_unused]] Executor
     chain.history = AddOnTop<HistoryGuard>(chain, BreaksOfScheduler(parts));
   }
   chain.locks = AddOnTop<MemoryLocks>(chain);
-#endif
   return chain;
 }
 

@@ -8,7 +8,7 @@
 //                          commit also passes an AsyncPrewrite, which makes its locks async.
 //     2. CollectedStorage  knows the safe point, below which versions may be gone.
 //     3. LeaderWrites      knows which versions the leader has written in its term.
-//   In MakeStorageChain(), and only in the product (product/locks/, ranges/, scale/, leases/):
+//   In MakeStorageChain():
 //     4. MemoryLocks       adds the pessimistic locks that are not stored yet.
 //     5. HistoryGuard      knows where old versions were deleted or restored.
 //     6. IngestingStorage  turns a large one-phase commit into sorted tables.

@@ -1,4 +1,4 @@
-// These functions convert between records and the messages of proto/lockpb.proto.
+// These functions convert between records and the messages of database/proto/lockpb.proto.
 #pragma once
 
 #include <cstdint>

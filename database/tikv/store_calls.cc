@@ -72,7 +72,7 @@ Rpc::Unary RefusingOthers(ErrorField field, Rpc::Unary serve) {
   });
 }
 
-Rpc::Unary ServeHealth(const TikvStoreParts& parts) {
+Rpc::Unary ServeHealth(const RegionParts& parts) {
   // The numbers must also grow across restarts.
   const auto sequence = std::make_shared<std::atomic<uint64_t>>(SystemClock().UnixMillis() * 1000);
   return [parts, sequence](UnaryCall& call) {
@@ -87,7 +87,7 @@ Rpc::Unary ServeHealth(const TikvStoreParts& parts) {
 
 }  // namespace
 
-void AddStoreCalls(TikvService& service, const TikvStoreParts& parts) {
+void AddStoreCalls(TikvService& service, const RegionParts& parts) {
   for (const Lacking& call : kLacking) {
     service.AddUnlisted(call.name, call.batch_field,
                         std::bind_front(RefuseIn, call.error, std::string(call.reason)));

@@ -10,7 +10,7 @@
 namespace tinykv::ranges {
 
 // Adds SplitRegion, GetHealthFeedback and the refusals.
-void AddStoreCalls(TikvService& service, const TikvStoreParts& parts);
+void AddStoreCalls(TikvService& service, const RegionParts& parts);
 
 // Returns an rpc that runs `serve` for admins. It answers others with a rangepb.PlainResponse.
 Rpc::Unary ForAdmins(Rpc::Unary serve);

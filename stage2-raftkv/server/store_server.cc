@@ -324,6 +324,7 @@ nlohmann::json StoreServer::Status() {
 
 lsm::Options StoreServer::KvOptions() const {
   lsm::Options kv = EngineOptions(config_.engine, *background_);
+  if (options_.tune_engine != nullptr) options_.tune_engine(kv);
   kv.file_system = disk_.get();
   kv.write_back_log = true;  // All writes wait while the applier syncs for a split or a compaction.
   kv.column_families = kv_names_.column_families;
@@ -358,6 +359,7 @@ absl::Status StoreServer::MaybeRestore() const {
 
 absl::Status StoreServer::OpenEngines() {
   lsm::Options raft = EngineOptions(config_.engine, *background_);
+  if (options_.tune_engine != nullptr) options_.tune_engine(raft);
   raft.file_system = disk_.get();
   raft.column_families = raft_names_.column_families;
   raft.block_cache_bytes = std::min(raft.block_cache_bytes, kRaftBlockCacheBytesMax);

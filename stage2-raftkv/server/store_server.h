@@ -59,6 +59,8 @@ struct StoreServerOptions {
   // only says whether the store may start. It may be empty.
   std::function<absl::StatusOr<raftstore::StoreStart>(const ServerConfig::Cluster&, const Server&)>
       choose_start = {};
+  // Changes the options of both engines. It may be empty.
+  std::function<void(lsm::Options&)> tune_engine = {};
 };
 
 class StoreServer : public StageParts {

@@ -1,8 +1,8 @@
-// StoreHooks and SchedulerHooks protect a cluster from operators' mistakes and from failing
-// machines.
+// These are the points where the finished database adds to the servers of the course. StoreHooks
+// and SchedulerHooks protect a cluster from operators' mistakes and from failing machines.
 //
-// The classes here do nothing, which is enough for the course. product/ has those of the
-// product. Hand-outs lack that folder, so students need not compile it.
+// The classes here do nothing, which is enough for the course. database/server/ has those of the
+// database, and its main() functions pass them in.
 #pragma once
 
 #include <functional>
@@ -25,9 +25,9 @@ namespace tinykv {
 
 class CallRunner;
 class GrpcTransport;
+class RawCommands;
 class RegionChanges;
 class Storage;
-class TikvService;
 namespace raftstore {
 class RequestSample;
 }  // namespace raftstore
@@ -159,23 +159,8 @@ class LoadReporter {
   virtual ~LoadReporter() = default;
 };
 
-std::unique_ptr<LoadReporter> StartLoadReporter(const LoadReporter::Parts& parts);
-// Reports the processor time and the memory of this process.
-void CollectProcessMetrics(MetricSink& sink);
-
-// `config` names a scheduler. All arguments must outlive the result.
-std::unique_ptr<StoreHooks> MakeStoreHooks(const ServerConfig& config, const Server& server,
-                                           const Clock& clock, bool has_transactions);
-// `seed` must differ from that of all earlier processes. A standalone server has no stores.
-std::unique_ptr<SchedulerHooks> MakeSchedulerHooks(const ServerConfig& config, Executor& actor,
-                                                   const Clock& clock, uint64_t seed,
-                                                   bool has_stores);
-// Adds the commands of higher format levels. `format_level` returns the cluster's, on any thread.
-void ExtendStore(raftstore::Extensions& extensions, const ServerConfig& config,
-                 std::function<uint32_t()> format_level);
-
-// All references must outlive the requests.
-struct TikvStoreParts {
+// RegionParts are what a store offers to further calls. All references outlive the requests.
+struct RegionParts {
   raftstore::Store& store;
   Storage& storage;
   RegionChanges& changes;
@@ -183,7 +168,46 @@ struct TikvStoreParts {
   Executor& timers;
   bool has_transactions;
 };
-// Adds the calls that concern neither raw keys nor transactions.
-void ExtendTikvService(TikvService& service, const TikvStoreParts& parts);
+
+// ServerAdditions create the hooks of a program.
+//
+// Thread-safety: safe.
+class ServerAdditions {
+ public:
+  // Returns an object that adds nothing.
+  static const ServerAdditions& None();
+  virtual ~ServerAdditions() = default;
+
+  // The configuration names a scheduler. All arguments must outlive the result.
+  virtual std::unique_ptr<StoreHooks> MakeStoreHooks(const ServerConfig&, const Server&,
+                                                     const Clock&,
+                                                     bool /*has_transactions*/) const {
+    return std::make_unique<StoreHooks>();
+  }
+  // `seed` must differ from that of all earlier processes. A standalone server has no stores.
+  virtual std::unique_ptr<SchedulerHooks> MakeSchedulerHooks(const ServerConfig&,
+                                                             Executor& /*actor*/, const Clock&,
+                                                             uint64_t /*seed*/,
+                                                             bool /*has_stores*/) const {
+    return std::make_unique<SchedulerHooks>();
+  }
+  virtual std::unique_ptr<LoadReporter> StartLoadReporter(const LoadReporter::Parts&) const {
+    return nullptr;
+  }
+  // Reports the processor time and the memory of this process.
+  virtual void CollectProcessMetrics(MetricSink&) const {}
+  // See StoreServerOptions::tune_engine.
+  virtual void TuneEngine(lsm::Options&) const {}
+  // Adds the commands of higher format levels. `format_level` returns the cluster's, on any thread.
+  virtual void ExtendStore(raftstore::Extensions&, const ServerConfig&,
+                           const std::function<uint32_t()>& /*format_level*/) const {}
+  // Lets a store without transactions serve TiKV's clients, too.
+  virtual void ServeTikvRaw(Server&, RawCommands&, const RegionParts&) const {}
+};
+
+inline const ServerAdditions& ServerAdditions::None() {
+  static const ServerAdditions kNone;
+  return kNone;
+}
 
 }  // namespace tinykv

@@ -138,6 +138,7 @@ RegionServer::RegionServer(const ServerConfig& config,
                            std::shared_ptr<Observations> observed)
     : StoreServer(config, OptionsFor(config, options, scheduler.get(), observed)),
       config_(config),
+      additions_(options.additions),
       split_key_(options.split_key),
       has_transactions_(options.has_transactions),
       observed_(std::move(observed)),
@@ -156,8 +157,10 @@ StoreServerOptions RegionServer::OptionsFor(const ServerConfig& config,
   result.wrap_storage = [observed, rule = options.split_key](Storage& storage) {
     return WithSample(storage, observed->requests, rule);
   };
+  result.tune_engine = std::bind_front(&ServerAdditions::TuneEngine, &options.additions);
   if (scheduler == nullptr) return result;
-  ExtendStore(result.extensions, config, [observed] { return observed->hooks->format_level(); });
+  options.additions.ExtendStore(result.extensions, config,
+                                [observed] { return observed->hooks->format_level(); });
   result.extensions.is_suspended = [observed] { return observed->hooks->IsSuspended(); };
   result.prepare_stop = [observed] { return observed->hooks->PrepareStop(); };
   result.begin = [scheduler, observed, &config](
@@ -185,7 +188,7 @@ RegionServer::~RegionServer() {
 
 absl::Status RegionServer::Start(Server& server, Metrics& metrics) {
   if (scheduler_ != nullptr && config_.memory == nullptr) {
-    observed_->hooks = MakeStoreHooks(config_, server, SystemClock(), has_transactions_);
+    observed_->hooks = additions_.MakeStoreHooks(config_, server, SystemClock(), has_transactions_);
   }
   observed_->server = &server;
   credentials_ = server.credentials();
@@ -202,15 +205,16 @@ absl::Status RegionServer::Start(Server& server, Metrics& metrics) {
   if (scheduler_ != nullptr) {
     StartReporter(metrics, server.monitor());
     server.AddRpc(SchedulerFinder(scheduler_->connection()));
-    load_reporter_ = StartLoadReporter({.config = config_,
-                                        .server = server,
-                                        .metrics = metrics,
-                                        .requests = observed_->requests,
-                                        .contention = observed_->contention,
-                                        .store_id = store().id(),
-                                        .has_transactions = has_transactions_});
+    load_reporter_ = additions_.StartLoadReporter({.config = config_,
+                                                   .server = server,
+                                                   .metrics = metrics,
+                                                   .requests = observed_->requests,
+                                                   .contention = observed_->contention,
+                                                   .store_id = store().id(),
+                                                   .has_transactions = has_transactions_});
   }
-  process_metrics_ = metrics.AddCollector(CollectProcessMetrics);
+  process_metrics_ =
+      metrics.AddCollector(std::bind_front(&ServerAdditions::CollectProcessMetrics, &additions_));
   upkeep_ = MakeThreadExecutor({.threads = 1, .name = "upkeep"});
   upkeep_->Post(
       [this, &upkeep = *upkeep_, &monitor = server.monitor()] { DoUpkeep(upkeep, monitor); });
@@ -249,13 +253,13 @@ StoreHooks& RegionServer::hooks() { return *observed_->hooks; }
 
 void RegionServer::NoteContention(std::string_view key) { observed_->contention.Note(key); }
 
-void RegionServer::AddTikvCalls(TikvService& service) {
-  ExtendTikvService(service, {.store = store(),
-                              .storage = client_storage(),
-                              .changes = *changes_,
-                              .hooks = hooks(),
-                              .timers = *upkeep_,
-                              .has_transactions = has_transactions_});
+RegionParts RegionServer::region_parts() {
+  return {.store = store(),
+          .storage = client_storage(),
+          .changes = *changes_,
+          .hooks = hooks(),
+          .timers = *upkeep_,
+          .has_transactions = has_transactions_};
 }
 
 void RegionServer::StartReporter(const Metrics& metrics, Monitor& monitor) {

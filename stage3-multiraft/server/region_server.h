@@ -24,6 +24,7 @@
 namespace tinykv {
 
 struct RegionServerOptions {
+  const ServerAdditions& additions = ServerAdditions::None();
   // Regions can be split at the keys that this function returns.
   SplitKeyRule split_key = AnySplitKey;
   // See StoreServerOptions.
@@ -55,8 +56,9 @@ class RegionServer : public StoreServer {
   const raftstore::LedRegions& led_regions() const;
   const StoreHooks& hooks() const;
   StoreHooks& hooks();
-  // See ExtendTikvService(). REQUIRES: Start() has succeeded.
-  void AddTikvCalls(TikvService& service);
+  const ServerAdditions& additions() const { return additions_; }
+  // REQUIRES: Start() has succeeded.
+  RegionParts region_parts();
   // Tells the dashboard that a transaction has met another one at `key`. Thread-safety: safe.
   void NoteContention(std::string_view key);
 
@@ -77,6 +79,7 @@ class RegionServer : public StoreServer {
   void DoUpkeep(Executor& upkeep, Monitor& monitor);
 
   const ServerConfig& config_;
+  const ServerAdditions& additions_;
   const SplitKeyRule split_key_;
   const bool has_transactions_;
   const std::shared_ptr<Observations> observed_;

@@ -1,5 +1,6 @@
 #include "stage3-multiraft/server/scheduler_program.h"
 
+#include <functional>
 #include <memory>
 
 #include "common/base/status.h"
@@ -8,13 +9,15 @@
 namespace tinykv {
 namespace {
 
-absl::StatusOr<std::unique_ptr<StageParts>> OpenScheduler(const ServerConfig& config,
+absl::StatusOr<std::unique_ptr<StageParts>> OpenScheduler(const ServerAdditions& additions,
+                                                          const ServerConfig& config,
                                                           Server& server, Metrics& metrics) {
   if (config.cluster.store_id >= IdSource::kStoresMax) {
     return InvalidArgument("cluster.store_id is ", config.cluster.store_id,
                            "; it must be smaller than ", IdSource::kStoresMax);
   }
-  auto member = std::make_unique<SchedulerServer>(config, SchedulerServerOptions());
+  auto member =
+      std::make_unique<SchedulerServer>(config, SchedulerServerOptions{.additions = additions});
   TKV_RETURN_IF_ERROR(member->Begin(server, metrics));
   return member;
 }
@@ -34,14 +37,14 @@ ServerConfig SchedulerDefaults() {
 
 }  // namespace
 
-ServerProgram SchedulerProgram() {
+ServerProgram SchedulerProgram(const ServerAdditions& additions) {
   return {
       .name = "tinyscheduler-server",
       .stage = 3,
       .purpose =
           "Serves one member of the scheduler, which gives out timestamps and decides where the "
           "regions of a cluster are.",
-      .open = OpenScheduler,
+      .open = std::bind_front(OpenScheduler, std::cref(additions)),
       .has_disk_space = HasDiskReserve,
       .defaults = SchedulerDefaults(),
       .is_scheduler = true};

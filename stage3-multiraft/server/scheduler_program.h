@@ -3,11 +3,13 @@
 #pragma once
 
 #include "common/server/server_main.h"
+#include "stage3-multiraft/server/hooks.h"
 
 namespace tinykv {
 
 // Returns the program of one member. Its settings are those of a store. `cluster.id` is the cluster
 // that it schedules, and `cluster.stores` lists the members of the scheduler.
-ServerProgram SchedulerProgram();
+// `additions` must outlive the program.
+ServerProgram SchedulerProgram(const ServerAdditions& additions = ServerAdditions::None());
 
 }  // namespace tinykv

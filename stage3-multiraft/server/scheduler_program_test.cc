@@ -201,7 +201,6 @@ TEST_F(SchedulerServer, AnswersTheCallsOfEtcdThatTinySqlNeeds) {
   EXPECT_EQ(members.members(0).client_urls(0), "http://" + places_[1].address);
 }
 
-#ifdef TINYKV_PRODUCT
 TEST_F(SchedulerServer, EachMemberTellsTheCurrentSafePointOrNone) {
   StartNewCluster();
   const auto ask = [this](int member) {
@@ -239,7 +238,6 @@ TEST_F(SchedulerServer, EachMemberTellsTheCurrentSafePointOrNone) {
   Start(follower % 3 + 1);
   EXPECT_EQ(answer_of(follower), "80");
 }
-#endif
 
 TEST_F(SchedulerServer, ShowsTheClusterInABrowser) {
   StartNewCluster();

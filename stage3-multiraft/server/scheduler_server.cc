@@ -29,15 +29,15 @@ ServerConfig GroupConfigOf(ServerConfig config) {
 }
 
 // Returns the extensions for one region, which never splits, but whose members may change.
-raftstore::Extensions GroupExtensions(const ServerConfig& config,
-                                      std::function<uint32_t()> format_level) {
+raftstore::Extensions GroupExtensions(const ServerConfig& config, const ServerAdditions& additions,
+                                      const std::function<uint32_t()>& format_level) {
   raftstore::Extensions extensions = raftstore::RegionExtensions();
   extensions.handlers.erase(raft_cmdpb::Split);
   // The records are small, and a cluster cannot even read without new timestamps.
   extensions.purpose_of = [](const raft_cmdpb::PutRequest&, lsm::DB&) {
     return raftstore::Purpose::kCleansUp;
   };
-  ExtendStore(extensions, config, std::move(format_level));
+  additions.ExtendStore(extensions, config, format_level);
   return extensions;
 }
 
@@ -52,22 +52,24 @@ std::map<StoreId, std::string> ListedMembers(std::map<StoreId, std::string> memb
 
 SchedulerServer::SchedulerServer(const ServerConfig& config, const SchedulerServerOptions& options)
     : config_(GroupConfigOf(config)),
+      additions_(options.additions),
       // A standalone server reports no regions, so TiKV's clients could not find its data.
       serves_pd_(config.tikv_protocol && !options.has_transactions),
-      group_(config_,
-             {.stores_are_fixed = false,
-              .serves_raw_requests = options.serves_raw_requests,
-              .has_transactions = options.has_transactions,
-              .extensions = GroupExtensions(config, [this] { return hooks_->format_level(); }),
-              .prepare_stop = [this] { return hooks_->PrepareStop(); },
-              .choose_start =
-                  [this](const ServerConfig::Cluster& cluster, const Server& server) {
-                    return hooks_->ChooseStart(cluster, server);
-                  }}),
+      group_(config_, {.stores_are_fixed = false,
+                       .serves_raw_requests = options.serves_raw_requests,
+                       .has_transactions = options.has_transactions,
+                       .extensions = GroupExtensions(config, additions_,
+                                                     [this] { return hooks_->format_level(); }),
+                       .prepare_stop = [this] { return hooks_->PrepareStop(); },
+                       .choose_start =
+                           [this](const ServerConfig::Cluster& cluster, const Server& server) {
+                             return hooks_->ChooseStart(cluster, server);
+                           },
+                       .tune_engine = std::bind_front(&ServerAdditions::TuneEngine, &additions_)}),
       actor_(MakeThreadExecutor({.threads = 1, .name = "scheduler"})),
       runner_(*actor_, config.limits.requests_in_flight),
-      hooks_(MakeSchedulerHooks(config_, *actor_, SystemClock(), std::random_device()(),
-                                /*has_stores=*/!options.has_transactions)) {}
+      hooks_(additions_.MakeSchedulerHooks(config_, *actor_, SystemClock(), std::random_device()(),
+                                           /*has_stores=*/!options.has_transactions)) {}
 
 // If the start has failed, Close() is not called.
 SchedulerServer::~SchedulerServer() { hooks_->Close(); }
@@ -112,7 +114,7 @@ absl::Status SchedulerServer::Begin(Server& server, Metrics& metrics) {
   dashboard_->Start();
   collector_ = metrics.AddCollector([this](MetricSink& sink) {
     dashboard_->Collect(sink);
-    CollectProcessMetrics(sink);
+    additions_.CollectProcessMetrics(sink);
   });
   Greet(*actor_);
   return absl::OkStatus();

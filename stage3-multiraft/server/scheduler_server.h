@@ -28,6 +28,7 @@
 namespace tinykv {
 
 struct SchedulerServerOptions {
+  const ServerAdditions& additions = ServerAdditions::None();
   // See StoreServerOptions.
   bool serves_raw_requests = false;
   bool has_transactions = false;
@@ -67,6 +68,7 @@ class SchedulerServer : public StageParts {
 
   uint64_t cluster_id_ = 0;  // constant after Begin()
   const ServerConfig config_;
+  const ServerAdditions& additions_;
   const bool serves_pd_;
   StoreServer group_;
   std::unique_ptr<Executor> actor_;

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "common/base/status.h"
-#include "database/tikv/raw_calls.h"
 #include "stage3-multiraft/extras/raw/expiry_sweeper.h"
 #include "stage3-multiraft/extras/raw/raw_commands.h"
 #include "stage3-multiraft/server/region_server.h"
@@ -16,17 +15,16 @@ namespace {
 // RawStore is a store of a cluster with raw keys.
 class RawStore final : public RegionServer {
  public:
-  RawStore(const ServerConfig& config, std::unique_ptr<GrpcSchedulerClient> scheduler)
-      : RegionServer(config, std::move(scheduler), {}) {}
+  RawStore(const ServerConfig& config, std::unique_ptr<GrpcSchedulerClient> scheduler,
+           const ServerAdditions& additions)
+      : RegionServer(config, std::move(scheduler), {.additions = additions}) {}
 
   absl::Status Begin(const ServerConfig& config, Server& server, Metrics& metrics) {
     TKV_RETURN_IF_ERROR(Start(server, metrics));
     raw_ = std::make_unique<RawStorage>(client_storage(), SystemClock(), *waiting_);
     commands_ = std::make_unique<RawCommands>(*raw_, RawLimitsOf(config.limits), *ranges_);
     InstallRawCommands(server, *commands_);
-    if (config.tikv_protocol) {
-      InstallTikvRaw(server, *commands_, [this](TikvService& service) { AddTikvCalls(service); });
-    }
+    if (config.tikv_protocol) additions().ServeTikvRaw(server, *commands_, region_parts());
     sweeper_ = std::make_unique<ExpirySweeper>(
         *raw_, engines().kv, std::bind_front(&raftstore::LedRegions::After, &led_regions()),
         /*has_transactions=*/false, server.monitor());
@@ -51,23 +49,24 @@ class RawStore final : public RegionServer {
   std::shared_ptr<void> watched_;
 };
 
-absl::StatusOr<std::unique_ptr<StageParts>> Open(const ServerConfig& config, Server& server,
+absl::StatusOr<std::unique_ptr<StageParts>> Open(const ServerAdditions& additions,
+                                                 const ServerConfig& config, Server& server,
                                                  Metrics& metrics) {
   TKV_ASSIGN_OR_RETURN(auto scheduler, RegionServer::ConnectScheduler(config, server));
-  auto store = std::make_unique<RawStore>(config, std::move(scheduler));
+  auto store = std::make_unique<RawStore>(config, std::move(scheduler), additions);
   TKV_RETURN_IF_ERROR(store->Begin(config, server, metrics));
   return store;
 }
 
 }  // namespace
 
-ServerProgram Stage3Program() {
+ServerProgram Stage3Program(const ServerAdditions& additions) {
   return {.name = "stage3-server",
           .stage = 3,
           .purpose =
               "Serves one store of a cluster with many regions: raw keys and values over TinyKV's "
               "protocol.",
-          .open = Open,
+          .open = std::bind_front(Open, std::cref(additions)),
           .has_disk_space = HasDiskReserve};
 }
 

@@ -3,11 +3,13 @@
 #pragma once
 
 #include "common/server/server_main.h"
+#include "stage3-multiraft/server/hooks.h"
 
 namespace tinykv {
 
 // Returns the program of a store that keeps its data below config.data. New stores may join its
 // cluster while it runs (config.cluster.join).
-ServerProgram Stage3Program();
+// `additions` must outlive the program.
+ServerProgram Stage3Program(const ServerAdditions& additions = ServerAdditions::None());
 
 }  // namespace tinykv

@@ -1,8 +1,7 @@
 // RawAccess serves the raw requests of a store with transactions.
 //
-// This class refuses raw writes, and its raw reads show the stored records. That is
-// enough for the course. product/raw/ has the class of the product, which also serves raw keys.
-// Hand-outs lack that folder, so students need not compile it.
+// This class refuses raw writes, and its raw reads show the stored records. That is enough for the
+// course. database/raw/ has a class that also serves raw keys.
 //
 // Thread-safety: none.
 #pragma once
@@ -19,8 +18,6 @@
 #include "stage4-txn/server/set_once.h"
 
 namespace tinykv {
-
-class TikvService;
 
 template <typename Response>
 asio::awaitable<absl::StatusOr<Response>> RefuseRawWrite() {
@@ -44,13 +41,12 @@ class RawAccess {
     // See StoreHooks::Watch().
     std::function<std::shared_ptr<void>(const char* name, Executor&)> watch = nullptr;
   };
-  static std::unique_ptr<RawAccess> Make(const Parts& parts);
 
   explicit RawAccess(const Parts& parts)
       : records_(parts.store.client_storage(), RawLimitsOf(parts.config.limits)) {}
   virtual ~RawAccess() = default;
 
-  // These two methods add the raw calls to the tables of the protocols (call_table.h).
+  // Adds the raw calls to the table of the protocol.
   virtual void AddTinyKvCalls(TinyKvHandlers& table) {
     SetOnce(table.raw_get, std::bind_front(&RawHandlers::RawGet, &records_));
     SetOnce(table.raw_scan, std::bind_front(&RawHandlers::RawScan, &records_));
@@ -58,9 +54,6 @@ class RawAccess {
     SetOnce(table.raw_delete,
             [](const auto&) { return RefuseRawWrite<kvrpcpb::RawDeleteResponse>(); });
   }
-  virtual void AddTikvCalls(TikvService&) {}
-  // Stops the work in the background. The handlers remain.
-  virtual void Close() {}
 
  protected:
   // Returns the handlers for the stored records.

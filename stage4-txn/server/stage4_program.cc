@@ -11,7 +11,6 @@
 #include "common/client/txn/database.h"
 #include "common/client/txn/grpc_cluster.h"
 #include "common/client/txn/timestamp_client.h"
-#include "database/server/storage_chain.h"
 #include "stage3-multiraft/server/region_server.h"
 #include "stage3-multiraft/server/scheduler_server.h"
 #include "stage4-txn/coprocessor/coprocessor.h"
@@ -22,21 +21,7 @@
 #include "stage4-txn/server/verified_calls.h"
 #include "stage4-txn/txn/txn_handlers.h"
 
-#ifdef TINYKV_PRODUCT
-#include "database/txn/async_commit/async_commits.h"
-#include "database/txn/large_data/large_data.h"
-#include "database/txn/locks/store_locks.h"
-#include "database/txn/serializable/serializable_calls.h"
-#include "database/upgrades/format_level.h"
-#endif
-
 namespace tinykv {
-
-#ifndef TINYKV_PRODUCT
-std::unique_ptr<RawAccess> RawAccess::Make(const Parts& parts) {
-  return std::make_unique<RawAccess>(parts);
-}
-#endif
 
 namespace {
 
@@ -54,13 +39,13 @@ constexpr Monitor::Job kSafePointJob = {
     .expiry = std::chrono::seconds(8),
     .is_remote = true};
 
-// TxnParts are what a store needs for transactions. storage_chain.h lists their storages, and
-// call_table.cc their calls.
+// TxnParts are what a store needs for transactions. call_table.cc lists their calls.
 class TxnParts {
  public:
   // Creates the parts, and installs the handlers in the server.
   static absl::StatusOr<std::unique_ptr<TxnParts>> Open(const txn::StoreParts& parts,
-                                                        const RawAccess::Parts& raw) {
+                                                        const RawAccess::Parts& raw,
+                                                        const txn::TxnHooks::Make& make_hooks) {
     // The store is a client of its own cluster. It needs this to delete old versions.
     auto timers = MakeThreadExecutor({.threads = 1, .name = "client-timers"});
     auto limit = std::make_unique<TimeLimit>();
@@ -70,20 +55,21 @@ class TxnParts {
                                                           .clock = &SystemClock(),
                                                           .executor = timers.get(),
                                                           .time_limit = limit.get()}));
-    return std::make_unique<TxnParts>(parts, raw, std::move(timers), std::move(limit),
+    return std::make_unique<TxnParts>(parts, raw, make_hooks, std::move(timers), std::move(limit),
                                       std::move(cluster));
   }
 
   TxnParts(const txn::StoreParts& parts, const RawAccess::Parts& raw,
-           std::unique_ptr<Executor> timers, std::unique_ptr<TimeLimit> limit,
-           std::unique_ptr<Cluster> cluster)
+           const txn::TxnHooks::Make& make_hooks, std::unique_ptr<Executor> timers,
+           std::unique_ptr<TimeLimit> limit, std::unique_ptr<Cluster> cluster)
       : parts_(parts),
         timers_(std::move(timers)),
         limit_(std::move(limit)),
         cluster_(std::move(cluster)),
         database_(*cluster_, SystemClock(), *timers_, {}),
-        storages_(txn::MakeStorageChain(parts, *commands_)),
-        handlers_(*storages_.top, *commands_,
+        hooks_(make_hooks({.store = parts_, .raw = raw, .cluster = *cluster_})),
+        storage_(hooks_->MakeStorage(*commands_)),
+        handlers_(*storage_, *commands_,
                   {.key_bytes_max = config_.limits.key_bytes,
                    .value_bytes_max = config_.limits.value_bytes,
                    .any_key_bytes_max = kKeyBytesMaxOfAnyServer},
@@ -91,50 +77,30 @@ class TxnParts {
                    .safe_point = [this] { return AskSafePoint(); },
                    .clock = &SystemClock(),
                    .commit_timestamp = parts.commit_timestamp},
-                  LocksOfProduct()),
-        verified_(parts.storage, handlers_, *cluster_, CollectorOfProduct()),
-        raw_(RawAccess::Make(raw)),
+                  hooks_->locks()),
+        verified_(parts.storage, handlers_, *cluster_, hooks_->collector()),
         coprocessor_(handlers_, *queries_),
+        calls_(hooks_->Serve({handlers_, verified_, coprocessor_}, *commands_)),
         garbage_(std::make_unique<GarbageCollector>(
             database_, verified_, config_.txn.keep_versions,
             std::hash<std::string>()(AddressOf(config_)), config_.txn.manual_gc,
             parts.server.monitor(),
             [hooks = parts.hooks] { return hooks == nullptr || hooks->MayRaiseSafePoint(); })),
-        collector_(parts.metrics.AddCollector([this](MetricSink& sink) { Collect(sink); })) {
-    if (storages_.has_timestamp_leases) handlers_.UseTimestampLeases();
-    txn::CallTargets targets = {.handlers = handlers_,
-                                .verified = verified_,
-                                .coprocessor = coprocessor_,
-                                .raw = *raw_,
-                                .timers = *commands_,
-                                .ask_primary = AskPrimary()};
-#ifdef TINYKV_PRODUCT
-    targets.large = &large_;
-    targets.async = &async_;
-    targets.serializable = &serializable_;
-#endif
-    txn::InstallTinyKvCalls(parts.server, targets);
-    if (config_.tikv_protocol && parts.store != nullptr) txn::InstallTikvCalls(parts, targets);
-  }
+        collector_(parts.metrics.AddCollector([this](MetricSink& sink) { Collect(sink); })) {}
 
   // Stores what only a leader's memory has. Returns the rest of `timeout`, at least about half.
   Duration PrepareStop(Duration timeout) {
     const Duration deadline = SystemClock().Now() + timeout;
     // The store soon refuses its own calls, too. Their retries must not delay the stop.
     limit_->set_end(deadline + timeout);
-#ifdef TINYKV_PRODUCT
-    txn::StoreLocks::Drain(handlers_, *timers_, timeout / 2);
-#endif
+    hooks_->PrepareStop(*timers_, timeout / 2);
     return deadline - SystemClock().Now();
   }
 
   // Stops the work in the background. The handlers remain.
   void Close() {
     garbage_.reset();
-    raw_->Close();
-#ifdef TINYKV_PRODUCT
-    txn::StoreLocks::Close(handlers_);
-#endif
+    hooks_->Close();
   }
 
  private:
@@ -147,29 +113,8 @@ class TxnParts {
     co_return safe_point;
   }
 
-  txn::StatusHandler AskPrimary() {
-    return [this](const kvrpcpb::CheckTxnStatusRequest& request) {
-      return cluster_->Call(KeySpan(request.primary_key()), request);
-    };
-  }
-
-#ifdef TINYKV_PRODUCT
-  txn::TxnHandlers::MakeLocks LocksOfProduct() {
-    return locks_.Maker(AskPrimary(), *storages_.locks);
-  }
-  txn::VerifiedCalls::Collector CollectorOfProduct() {
-    return [this](const kvrpcpb::GCRequest& request) { return large_.DeleteVersions(request); };
-  }
-#else
-  static txn::TxnHandlers::MakeLocks LocksOfProduct() { return nullptr; }
-  static txn::VerifiedCalls::Collector CollectorOfProduct() { return nullptr; }
-#endif
-
   void Collect(MetricSink& sink) {
-#ifdef TINYKV_PRODUCT
-    txn::StoreLocks::Collect(handlers_, sink);
-    async_.Collect(sink);
-#endif
+    hooks_->Collect(sink);
     sink.Counter("tinykv_txn_commits_total",
                  "Transactions whose primary key this store has committed.",
                  static_cast<double>(handlers_.committed_transactions()));
@@ -185,30 +130,15 @@ class TxnParts {
   const std::unique_ptr<TimeLimit> limit_;
   const std::unique_ptr<Cluster> cluster_;
   Database database_;
-#ifdef TINYKV_PRODUCT
-  txn::StoreLocks locks_{parts_};
-#endif
+  const std::unique_ptr<txn::TxnHooks> hooks_;
   const std::unique_ptr<Executor> commands_ = MakeThreadExecutor({.name = "commands"});
-  const txn::StorageChain storages_;
+  const std::shared_ptr<Storage> storage_;
   txn::TxnHandlers handlers_;
   txn::VerifiedCalls verified_;
-#ifdef TINYKV_PRODUCT
-  txn::LargeData large_{parts_, storages_, handlers_, verified_, *cluster_};
-  txn::AsyncCommits async_{{.handlers = handlers_,
-                            .cluster = *cluster_,
-                            .check_format = std::bind_front(
-                                parts_.check_level, control::kLevelOfAsyncCommit, "async commit")}};
-  txn::SerializableCalls serializable_{
-      {.handlers = handlers_,
-       .clock = SystemClock(),
-       .executor = *commands_,
-       .history = storages_.history,
-       .regions = parts_.store != nullptr ? &parts_.store->views() : nullptr}};
-#endif
-  const std::unique_ptr<RawAccess> raw_;
   const std::unique_ptr<Executor> queries_ =
       MakeThreadExecutor({.threads = kQueryThreads, .name = "coprocessor"});
   sql::Coprocessor coprocessor_;
+  const std::shared_ptr<void> calls_;
   std::unique_ptr<GarbageCollector> garbage_;
   const std::unique_ptr<Metrics::Registration> collector_;
   const std::shared_ptr<void> watched_commands_ = parts_.watch("commands", *commands_);
@@ -218,11 +148,14 @@ class TxnParts {
 // A store of a cluster.
 class ClusterStore final : public RegionServer {
  public:
-  ClusterStore(const ServerConfig& config, std::unique_ptr<GrpcSchedulerClient> scheduler)
-      : RegionServer(config, std::move(scheduler),
-                     {.split_key = txn::SplitKeyNear, .has_transactions = true}) {}
+  ClusterStore(const ServerConfig& config, std::unique_ptr<GrpcSchedulerClient> scheduler,
+               const ServerAdditions& additions)
+      : RegionServer(
+            config, std::move(scheduler),
+            {.additions = additions, .split_key = txn::SplitKeyNear, .has_transactions = true}) {}
 
-  absl::Status Begin(const ServerConfig& config, Server& server, Metrics& metrics) {
+  absl::Status Begin(const ServerConfig& config, Server& server, Metrics& metrics,
+                     const txn::TxnHooks::Make& make_hooks) {
     TKV_RETURN_IF_ERROR(Start(server, metrics));
     const auto connect = [&](Duration deadline) {
       return TimestampClient::Open({.address = config.cluster.scheduler,
@@ -248,7 +181,7 @@ class ClusterStore final : public RegionServer {
         .watch = [this](const char* name, Executor& actor) { return hooks().Watch(name, actor); },
         .store = &store(),
         .format_level = [this] { return hooks().format_level(); },
-        .add_store_calls = [this](TikvService& service) { AddTikvCalls(service); },
+        .regions = region_parts(),
         .hooks = &hooks(),
         .commit_timestamp = [this] { return commit_timestamps_->Get(); },
         .note_contention = [this](std::string_view key) { NoteContention(key); }};
@@ -262,7 +195,7 @@ class ClusterStore final : public RegionServer {
         .monitor = server.monitor(),
         .watch = parts.watch};
     watched_ = hooks().Watch("timestamps", *timers_);
-    TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(parts, raw));
+    TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(parts, raw, make_hooks));
     return absl::OkStatus();
   }
 
@@ -286,10 +219,13 @@ class ClusterStore final : public RegionServer {
 // A whole database, which is its own scheduler.
 class Standalone final : public SchedulerServer {
  public:
-  explicit Standalone(const ServerConfig& config)
-      : SchedulerServer(config, {.serves_raw_requests = true, .has_transactions = true}) {}
+  Standalone(const ServerConfig& config, const ServerAdditions& additions)
+      : SchedulerServer(
+            config,
+            {.additions = additions, .serves_raw_requests = true, .has_transactions = true}) {}
 
-  absl::Status Begin(const ServerConfig& config, Server& server, Metrics& metrics) {
+  absl::Status Begin(const ServerConfig& config, Server& server, Metrics& metrics,
+                     const txn::TxnHooks::Make& make_hooks) {
     TKV_RETURN_IF_ERROR(SchedulerServer::Begin(server, metrics));
     const txn::StoreParts parts = {
         .config = config,
@@ -315,7 +251,7 @@ class Standalone final : public SchedulerServer {
             },
         .monitor = server.monitor(),
         .watch = parts.watch};
-    TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(parts, raw));
+    TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(parts, raw, make_hooks));
     return absl::OkStatus();
   }
 
@@ -335,33 +271,28 @@ class Standalone final : public SchedulerServer {
   std::unique_ptr<TxnParts> txn_;
 };
 
-template <typename Parts>
-absl::StatusOr<std::unique_ptr<StageParts>> Begin(std::unique_ptr<Parts> parts,
-                                                  const ServerConfig& config, Server& server,
-                                                  Metrics& metrics) {
-  TKV_RETURN_IF_ERROR(parts->Begin(config, server, metrics));
-  return parts;
-}
-
-absl::StatusOr<std::unique_ptr<StageParts>> Open(const ServerConfig& config, Server& server,
+absl::StatusOr<std::unique_ptr<StageParts>> Open(const Stage4Additions& additions,
+                                                 const ServerConfig& config, Server& server,
                                                  Metrics& metrics) {
-  if (config.cluster.scheduler.empty()) {
-    return Begin(std::make_unique<Standalone>(config), config, server, metrics);
-  }
+  const auto begin = [&](auto parts) -> absl::StatusOr<std::unique_ptr<StageParts>> {
+    TKV_RETURN_IF_ERROR(parts->Begin(config, server, metrics, additions.make_hooks));
+    return parts;
+  };
+  if (config.cluster.scheduler.empty())
+    return begin(std::make_unique<Standalone>(config, additions.server));
   TKV_ASSIGN_OR_RETURN(auto scheduler, RegionServer::ConnectScheduler(config, server));
-  return Begin(std::make_unique<ClusterStore>(config, std::move(scheduler)), config, server,
-               metrics);
+  return begin(std::make_unique<ClusterStore>(config, std::move(scheduler), additions.server));
 }
 
 }  // namespace
 
-ServerProgram Stage4Program() {
+ServerProgram Stage4Program(const Stage4Additions& additions) {
   return {.name = "stage4-server",
           .stage = 4,
           .purpose =
               "Serves transactions over TinyKV's protocol, as one store of a cluster or as a whole "
               "database.",
-          .open = Open,
+          .open = std::bind_front(Open, additions),
           .has_disk_space = HasDiskReserve};
 }
 

@@ -6,9 +6,19 @@
 #pragma once
 
 #include "common/server/server_main.h"
+#include "stage3-multiraft/server/hooks.h"
+#include "stage4-txn/server/txn_hooks.h"
 
 namespace tinykv {
 
-ServerProgram Stage4Program();
+// Stage4Additions are what a program adds to the server of the course.
+struct Stage4Additions {
+  const ServerAdditions& server = ServerAdditions::None();  // must outlive the program
+  txn::TxnHooks::Make make_hooks = [](const txn::TxnHooks::Parts& parts) {
+    return std::make_unique<txn::TxnHooks>(parts);
+  };
+};
+
+ServerProgram Stage4Program(const Stage4Additions& additions = {});
 
 }  // namespace tinykv

@@ -3,18 +3,15 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string_view>
 
 #include "common/base/metrics.h"
 #include "common/config/server_config.h"
 #include "common/server/server.h"
 #include "stage2-raftkv/raftstore/store.h"
+#include "stage3-multiraft/server/hooks.h"
 #include "stage4-txn/txn/extras/one_phase.h"
-
-namespace tinykv {
-class StoreHooks;
-class TikvService;
-}  // namespace tinykv
 
 namespace tinykv::txn {
 
@@ -30,7 +27,7 @@ struct StoreParts {
   std::function<std::shared_ptr<void>(const char* name, Executor&)> watch = nullptr;
   raftstore::Store* store = nullptr;  // is null without a scheduler, like the next members
   std::function<uint32_t()> format_level = nullptr;
-  std::function<void(TikvService&)> add_store_calls = nullptr;
+  std::optional<RegionParts> regions = std::nullopt;
   StoreHooks* hooks = nullptr;
   TimestampSource commit_timestamp = nullptr;  // see SchedulerAnswers
   std::function<void(std::string_view key)> note_contention = nullptr;

@@ -176,17 +176,9 @@ TEST_F(TxnCtl, RunsASession) {
 }
 
 TEST_F(TxnCtl, ChoosesTheLevelOfASessionOrOfOneTransaction) {
-#ifdef TINYKV_PRODUCT
   EXPECT_TRUE(Contains(CommitAfterAPhantom("", "begin"), "room/bob"));
   EXPECT_TRUE(Contains(CommitAfterAPhantom("snapshot", "begin serializable"), "room/bob"));
   EXPECT_TRUE(Contains(CommitAfterAPhantom("serializable", "begin"), "room/bob"));
-#else
-  EXPECT_EQ(Command({"txn"}, "begin\nget room/bob\nput room/bob 0\ncommit\n").exit, 0);
-  const std::string refusal = "has no serializable transactions";
-  EXPECT_TRUE(
-      Contains(Command({"txn"}, "begin serializable\nput room/ann 1\ncommit\n").err, refusal));
-  EXPECT_TRUE(Contains(Command({"txn", "--isolation", "serializable"}, "begin\n").err, refusal));
-#endif
   EXPECT_TRUE(Contains(Command({"txn"}, "begin strict\nput room/ann 1\ncommit\n").err, "no level"));
   EXPECT_EQ(Command({"txn", "--isolation", "strict"}).exit, 2);
   EXPECT_EQ(Command({"get", "room/ann"}).exit, 1);
@@ -194,7 +186,6 @@ TEST_F(TxnCtl, ChoosesTheLevelOfASessionOrOfOneTransaction) {
   EXPECT_EQ(CommitAfterAPhantom("serializable", "begin snapshot"), "");
 }
 
-#ifdef TINYKV_PRODUCT
 TEST_F(TxnCtl, AddsToCountersAndDeletesRanges) {
   const Result added = Command({"txn"}, "begin\nput a x\nput b x\nadd n 5\nadd n -7\ncommit\n");
   EXPECT_TRUE(Contains(added.out, "\n5\n-2\ncommitted at ")) << added.out << added.err;
@@ -204,7 +195,6 @@ TEST_F(TxnCtl, AddsToCountersAndDeletesRanges) {
   EXPECT_EQ(Command({"txn"}, "begin\nput c x\ndelete-range b n\ncommit\n").exit, 0);
   EXPECT_EQ(Command({"scan"}).out, "a\tx\nn\t-2\n");
 }
-#endif
 
 TEST_F(TxnCtl, CommitsNoHalfOfAScript) {
   for (const char* script :
@@ -431,19 +421,14 @@ TEST_F(Roles, AreNeededForEveryMethod) {
         google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(name);
     for (int i = 0; i < service->method_count(); ++i) {
       const std::string method(service->method(i)->name());
-#ifndef TINYKV_PRODUCT
-      if (method == "KvCheckReads" || method == "KvReserve") continue;  // A hand-out lacks them.
-#endif
       methods[LowestUserFor(Concat("/", name, "/", method))].insert(method);
     }
   }
   using Names = std::set<std::string>;
   EXPECT_EQ(methods["stranger"], Names());
   EXPECT_EQ(methods["none"], Names());
-#ifdef TINYKV_PRODUCT
   EXPECT_EQ(methods["write"].erase("KvCheckReads"), 1u);
   EXPECT_EQ(methods["write"].erase("KvReserve"), 1u);
-#endif
   EXPECT_EQ(methods["write"],
             Names({"RawPut", "RawPutWithTTL", "RawCompareAndSwap", "RawDelete", "KvPrewrite",
                    "KvCommit", "KvBatchRollback", "KvTxnHeartBeat", "KvLock"}));

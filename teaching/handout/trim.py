@@ -36,7 +36,7 @@ COMMAND = re.compile(
 )
 WORD = re.compile(r"[\w./+-]+")
 DEFINES = re.compile(r"tinykv_(?:library|program|server|test|sync_points)")
-EXTENDS = re.compile(r"add_dependencies|target_\w+|tinykv_embed")
+EXTENDS = re.compile(r"add_dependencies|target_\w+|tinykv_embed|tinykv_extend")
 LINK = re.compile(r"\[(?P<text>[^\]]*)\]\((?!\w+:)(?P<path>[^)#\s]+)(?:#[^)\s]*)?\)")
 
 

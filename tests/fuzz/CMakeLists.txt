@@ -13,12 +13,12 @@ target_link_libraries(fuzz_inputs PUBLIC lock_proto)
 # Each fuzzer links only the code that it tests, because libFuzzer reads all coverage counters after each input.
 tinykv_library(fuzz_files SOURCES engine_files.cc DEPENDS fuzz_inputs lsm_format SPEED cold)
 tinykv_library(fuzz_engine SOURCES log_fuzzer.cc manifest_fuzzer.cc table_fuzzer.cc DEPENDS fuzz_files lsm sim SPEED cold)
-tinykv_library(fuzz_batches SOURCES batches_fuzzer.cc DEPENDS fuzz_inputs sim stage3_tikv SPEED cold)
+tinykv_library(fuzz_batches SOURCES batches_fuzzer.cc DEPENDS fuzz_inputs sim tikv_raw SPEED cold)
 tinykv_library(fuzz_config SOURCES config_fuzzer.cc DEPENDS fuzz_files common_server SPEED cold)
 tinykv_library(fuzz_raft SOURCES raft_fuzzer.cc DEPENDS fuzz_inputs stage2_raft_wire stage3_raft SPEED cold)
 tinykv_library(fuzz_requests
   SOURCES client_handlers.cc requests_fuzzer.cc txn_oracle.cc
-  DEPENDS fuzz_inputs model_storage stage4_coprocessor stage4_locks stage4_tikv stage4_verified tinykv_raw_key_space
+  DEPENDS fuzz_inputs model_storage stage4_coprocessor database_locks tikv_txn stage4_verified database_raw_keys
   SPEED cold)
 tinykv_library(fuzz_scheduler SOURCES scheduler_fuzzer.cc DEPENDS fuzz_inputs model_storage stage3_scheduler_service SPEED cold)
 tinykv_library(fuzz_store SOURCES store_fuzzer.cc DEPENDS fuzz_files fuzz_requests stage2_program stage3_region_changes SPEED cold)

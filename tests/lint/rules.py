@@ -15,7 +15,6 @@ from tinykv.workspace import OWNER_LINES
 from .comments import plain_comments
 from .names import separate_names
 from .source import LAYERS, TEST_HELPERS, Source, layer_of
-from .switch import switched_product
 
 FUNCTION_LINES_MAX = 70
 FILE_LINES_MAX = 600
@@ -229,7 +228,6 @@ RULES = [
     Rule("lines are short", short_lines),
     Rule("includes respect the layers", layered_includes),
     Rule("includes start at the root", rooted_includes),
-    Rule("one switch decides about product/", switched_product),
     Rule("every .cc is built", built_files),
     Rule("names in unnamed namespaces differ within a target", separate_names),
     Rule("no test is switched off", running_tests),

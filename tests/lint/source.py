@@ -17,11 +17,14 @@ LAYERS = [
     "stage2-raftkv",
     "stage3-multiraft",
     "stage4-txn",
-    "tools",
+    "clients",
+    "database",
     "graders",
     "project",
-    "tools/tinykv",
+    "tools",
     "teaching",
+    "tests",
+    "benchmarks",
 ]
 
 # Only tests may include these helpers.

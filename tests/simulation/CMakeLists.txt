@@ -72,7 +72,7 @@ tinykv_test(simulation_test
     watches/running_stores.cc
     watches/seek_watch.cc
     watches/traffic.cc
-  DEPENDS client_watch common_ctl grader_task history_check sim sql_model stage4_program store_watch tinykv_allocator
+  DEPENDS client_watch ctl_operator database_store grader_task history_check sim sql_model store_watch tinykv_allocator
   LABELS simulation
   SPEED warm)
 # The exported names make the stack of a crash readable.

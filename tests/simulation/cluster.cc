@@ -7,8 +7,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
 #include "common/base/log_output.h"
+#include "database/server/additions.h"
+#include "database/server/store_program.h"
 #include "stage3-multiraft/server/scheduler_program.h"
-#include "stage4-txn/server/stage4_program.h"
 #include "tests/simulation/limits.h"
 #include "tests/simulation/settings.h"
 #include "tests/simulation/watches/answer_watch.h"
@@ -68,7 +69,7 @@ Host& Cluster::AddStore() {
   std::vector<std::string> flags = plan_.store_flags;
   flags.push_back("--cluster.scheduler=" + AddressesOf(schedulers_));
   Host& store = AddHost(Concat("store-", ++stores_added_),
-                        [this, flags](Host& host) { Serve(host, Stage4Program(), flags); });
+                        [this, flags](Host& host) { Serve(host, StoreProgram(), flags); });
   if (plan_.disk_bytes != 0) store.disk().SetCapacity(plan_.disk_bytes);
   store.disk().on_create = [this](const std::string& path) {
     NoteEvent(path);
@@ -202,7 +203,7 @@ void Cluster::AddSchedulers() {
       for (size_t i = 0; i < schedulers_.size(); ++i)
         members += Concat(i == 0 ? "" : ",", i + 1, '=', schedulers_[i]->address());
       if (!plan_.bootstraps && host.starts() == 1) used.emplace_back("--cluster.new=true");
-      Serve(host, SchedulerProgram(), std::move(used));
+      Serve(host, SchedulerProgram(DatabaseAdditions::Get()), std::move(used));
     }));
   }
 }

@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "clients/ctl/repl.h"
 #include "database/client/cluster_caller.h"
+#include "database/ctl/additions.h"
 
 namespace tinykv::simulation {
 
@@ -40,7 +41,8 @@ CtlResult RunCtlForOutput(Cluster& cluster, const std::string& command, Duration
     deadline.NoteAttempt(status);
   };
   const std::unique_ptr<RawClient> client = RawClient::Open(options).value();
-  ctl::Session session = {*client, options, SystemClock(), deadline, output, output, json};
+  ctl::Session session = {
+      ctl::kDatabaseAdditions, *client, options, SystemClock(), deadline, output, output, json};
   cluster.Log("tinykv-ctl " + command);
   const ctl::ExitCode code = ctl::RunWords(session, ctl::SplitLine(command).value());
   cluster.Log(Concat("tinykv-ctl ", command, " has ended:\n", output.str()));

@@ -24,7 +24,9 @@ tinykv_library(common_txn
     turns.cc
     txn_loader.cc
     txn_status.cc
-  DEPENDS common_client
-  WITH_PRODUCT ${txn_product})
+  DEPENDS common_client)
+if(NOT TINYKV_HAS_DATABASE)
+  tinykv_extend(common_txn SOURCES no_locking.cc)
+endif()
 
 tinykv_test(common_txn_test SOURCES turns_test.cc DEPENDS common_txn sim LABELS common)

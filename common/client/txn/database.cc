@@ -10,10 +10,6 @@
 #include "common/client/txn/run_scope.h"
 #include "common/client/txn/timed_operation.h"
 
-#ifdef TINYKV_PRODUCT
-#include "database/client/serializable_commit.h"
-#endif
-
 namespace tinykv {
 namespace {
 
@@ -38,14 +34,6 @@ asio::awaitable<RunScope*> ScopeAround(Services& services, const Transaction& tx
 }
 
 }  // namespace
-
-IsolationLevel DefaultIsolation() {
-#ifdef TINYKV_PRODUCT
-  return IsolationLevel::kSerializable;
-#else
-  return IsolationLevel::kSnapshot;
-#endif
-}
 
 struct Database::Owned {
   std::unique_ptr<Executor> executor;  // null if the options provide one
@@ -184,13 +172,12 @@ asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& tx
 }
 
 absl::Status Database::OwnError(absl::Status result, const Transaction& txn) {
-#ifdef TINYKV_PRODUCT
   // A serializable body that has seen both its snapshot and a newer value may have failed because
   // of data that never existed together. So it runs again.
-  if (!result.ok() && txn.locks() != nullptr && !KeysReadIn(txn).ranges().empty()) {
+  if (!result.ok() && txn.locks() != nullptr && txn.reads() != nullptr &&
+      !txn.reads()->Ranges().empty()) {
     for (const auto& [key, write] : *txn.writes()) txn.locks()->RequireUnchanged(key);
   }
-#endif
   // The body may have wrapped or replaced the conflict, so only the transaction can tell.
   if (txn.locks() != nullptr && txn.locks()->is_aborted()) return absl::OkStatus();
   return result;

@@ -122,7 +122,6 @@ asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> GrpcCluster::LockUntil(
 
 asio::awaitable<absl::StatusOr<kvextpb::RangesResponse>> GrpcCluster::SendRanges(
     kvextpb::RangesRequest request, Duration until) {
-#ifdef TINYKV_PRODUCT
   if (request.ranges().empty()) co_return kvextpb::RangesResponse();
   EncodedKeys encoded = KeyBounds(KeySpan(request.ranges(0).start_key()), request);
   Connection::Method<kvextpb::RangesRequest, kvextpb::RangesResponse> method = &Rpcs::KvCheckReads;
@@ -131,9 +130,6 @@ asio::awaitable<absl::StatusOr<kvextpb::RangesResponse>> GrpcCluster::SendRanges
     connection_->Start<kvextpb::RangesRequest, kvextpb::RangesResponse>(
         method, std::move(request), std::move(done), std::move(encoded), until);
   });
-#else
-  return Cluster::SendRanges(std::move(request), until);
-#endif
 }
 
 asio::awaitable<absl::StatusOr<TxnResponse>> GrpcCluster::Send(KeySpan keys, TxnRequest request) {

@@ -1,4 +1,4 @@
-// ClientLocking is what the product adds to the transactions of the course: pessimistic locks,
+// ClientLocking is what the database adds to the transactions of the course: pessimistic locks,
 // async commit, serializable transactions, and reads that pass the locks of running transactions.
 //
 // database/client/ implements these interfaces. Hand-outs lack that folder, and no exercise
@@ -61,6 +61,8 @@ class RecordedReads {
 
   // An empty `end` means that the range has no end.
   virtual void Add(std::string start, std::string end) = 0;
+  // Returns the end of each range, by its start.
+  virtual std::map<std::string, std::string> Ranges() = 0;
 };
 
 // A RangeReservation keeps a transaction from starving. After some conflicts, it makes
@@ -82,28 +84,6 @@ class RangeReservation {
   virtual void NoteFailure(const std::string& /*key*/) {}
 };
 
-// The library does not use the next two types. They keep programs for version 1.0.0 compiling.
-struct SpareTimestamp {
-  uint64_t timestamp = 0;
-  Duration requested = {};
-};
-
-// Thread-safety: safe.
-class EarlyStart {
- public:
-  virtual ~EarlyStart() = default;
-
-  virtual uint64_t start() const = 0;
-  virtual Duration began() const = 0;
-  virtual bool must_repeat() const = 0;
-  virtual asio::awaitable<std::optional<kvrpcpb::BatchGetResponse>> TryRead(
-      std::vector<std::string> keys) = 0;
-  virtual asio::awaitable<absl::StatusOr<uint64_t>> CatchUp(Services& services) = 0;
-  virtual uint64_t Reveal() = 0;
-  virtual asio::awaitable<absl::StatusOr<uint64_t>> Prepare(bool has_writes) = 0;
-  virtual absl::Status Explain(absl::Status error) = 0;
-};
-
 // Thread-safety: safe.
 class ClientLocking {
  public:
@@ -118,12 +98,6 @@ class ClientLocking {
   // Both return null if there are no serializable transactions.
   virtual std::shared_ptr<RecordedReads> NewReads() { return nullptr; }
   virtual std::unique_ptr<RangeReservation> NewReservation() { return nullptr; }
-
-  // The library never calls these four methods. They remain from version 1.0.0.
-  virtual void AddSpare(SpareTimestamp /*spare*/) {}
-  virtual std::shared_ptr<EarlyStart> StartEarly() { return nullptr; }
-  virtual std::shared_ptr<EarlyStart> FindRevealed(uint64_t /*timestamp*/) { return nullptr; }
-  virtual void StopEarlyStarts() {}
 
   // Returns the operation for a commit that ends at the time `end`, or null for an ordinary one.
   virtual std::shared_ptr<TimedCommit> NewCommit(const Transaction& /*txn*/, Duration /*end*/) {

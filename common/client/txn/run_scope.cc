@@ -6,10 +6,6 @@
 #include "common/client/txn/transaction.h"
 #include "common/client/txn/txn_status.h"
 
-#ifdef TINYKV_PRODUCT
-#include "database/client/serializable_commit.h"
-#endif
-
 namespace asio::detail {
 struct awaitable_thread_has_context_switched;
 }  // namespace asio::detail
@@ -57,10 +53,8 @@ void RunScope::NoteRead(const std::string& start, const std::string& end) {
 
 absl::Status RunScope::AdmitCommit(const Transaction& other) {
   if (KeysChangedIn(other).empty()) {
-#ifdef TINYKV_PRODUCT
-    const RangeSet reads = KeysReadIn(other);
-    for (const auto& [start, end] : reads.ranges()) NoteRead(start, end);
-#endif
+    if (other.reads() == nullptr) return absl::OkStatus();
+    for (const auto& [start, end] : other.reads()->Ranges()) NoteRead(start, end);
     return absl::OkStatus();
   }
   if (has_earlier_commit_) {

@@ -26,10 +26,6 @@ TransactionOptions WithTxnDeadline(TransactionOptions options) {
 
 }  // namespace
 
-#ifndef TINYKV_PRODUCT
-std::unique_ptr<ClientLocking> ClientLocking::Make(Services&) { return nullptr; }
-#endif
-
 struct Services::Shared {
   explicit Shared(Services& services)
       : turns(services.executor),

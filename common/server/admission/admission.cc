@@ -10,7 +10,7 @@
 // too many, they wait inside gRPC, where we cannot see them, and Raft's messages wait behind them.
 // But gRPC reports through the same queue that it has sent a response. So a read has a place from
 // its answer to this report, and this time tells us how long the hidden queue is.
-#include "common/server/admission.h"
+#include "common/server/admission/admission.h"
 
 #include <algorithm>
 #include <atomic>

@@ -4,6 +4,7 @@
 
 #include "database/client/cluster_caller.h"
 #include "database/regions/load/load_meter.h"
+#include "database/server/additions.h"
 #include "stage3-multiraft/dashboard/cluster_json.h"
 #include "stage3-multiraft/raftstore/request_sample.h"
 #include "stage3-multiraft/server/hooks.h"
@@ -77,11 +78,12 @@ class SentLoad final : public LoadReporter {
 
 namespace tinykv {
 
-std::unique_ptr<LoadReporter> StartLoadReporter(const LoadReporter::Parts& parts) {
+std::unique_ptr<LoadReporter> DatabaseAdditions::StartLoadReporter(
+    const LoadReporter::Parts& parts) const {
   return std::make_unique<load::SentLoad>(parts);
 }
 
-void CollectProcessMetrics(MetricSink& sink) {
+void DatabaseAdditions::CollectProcessMetrics(MetricSink& sink) const {
   if (!sink.wants_details()) return;
   const load::ProcessUsage usage = load::ReadProcessUsage();
   sink.Counter("tinykv_process_cpu_seconds_total", "Processor time of all threads of the process.",

@@ -4,7 +4,7 @@
 #include <iostream>
 
 #include "common/base/log.h"
-#include "database/regions/merges/merges_world.h"
+#include "database/regions/merges/merges_test_util.h"
 #include "graders/cluster/test_seeds.h"
 #include "graders/task/property.h"
 #include "graders/txn/txn_cluster_clients.h"

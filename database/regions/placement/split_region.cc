@@ -26,7 +26,7 @@ using SplitBounds = std::set<std::string, std::greater<>>;
 constexpr int kViewAttempts = 2000;
 constexpr Duration kViewInterval = std::chrono::milliseconds(1);
 
-absl::StatusOr<std::string> BoundAt(const TikvStoreParts& parts, const std::string& sent,
+absl::StatusOr<std::string> BoundAt(const RegionParts& parts, const std::string& sent,
                                     bool is_bound) {
   absl::StatusOr<std::string> key = sent;
   if (is_bound && parts.has_transactions) key = KeyAtBound(sent);
@@ -41,7 +41,7 @@ absl::StatusOr<std::string> BoundAt(const TikvStoreParts& parts, const std::stri
   return parts.has_transactions && !key->empty() ? EncodeBytes(*key) : *key;
 }
 
-absl::StatusOr<SplitBounds> BoundsIn(const TikvStoreParts& parts, SplitRegionRequest request,
+absl::StatusOr<SplitBounds> BoundsIn(const RegionParts& parts, SplitRegionRequest request,
                                      const metapb::Region& region) {
   if (request.split_keys().empty() && !request.split_key().empty()) {
     request.add_split_keys(request.split_key());
@@ -58,7 +58,7 @@ absl::StatusOr<SplitBounds> BoundsIn(const TikvStoreParts& parts, SplitRegionReq
 }
 
 // Shortens `region` to end at `bound`, and returns the new region.
-asio::awaitable<absl::StatusOr<metapb::Region>> SplitOnce(const TikvStoreParts& parts,
+asio::awaitable<absl::StatusOr<metapb::Region>> SplitOnce(const RegionParts& parts,
                                                           const std::string& bound,
                                                           metapb::Region& region) {
   TKV_CO_ASSIGN_OR_RETURN(const auto admin, co_await parts.changes.SplitAt(bound, region));
@@ -79,7 +79,7 @@ asio::awaitable<absl::StatusOr<metapb::Region>> SplitOnce(const TikvStoreParts& 
   co_return right;
 }
 
-asio::awaitable<absl::Status> SplitAtAll(const TikvStoreParts& parts,
+asio::awaitable<absl::Status> SplitAtAll(const RegionParts& parts,
                                          const SplitRegionRequest& request,
                                          SplitRegionResponse& response) {
   // The reader proves that this store leads the region that the client knows.
@@ -117,7 +117,7 @@ absl::Status CheckSplitCount(int count) {
 }
 
 asio::awaitable<absl::StatusOr<SplitRegionResponse>> SplitRegion(
-    TikvStoreParts parts, const SplitRegionRequest& request) {
+    RegionParts parts, const SplitRegionRequest& request) {
   const bool decodes = IsFromRawPort(request.context());
   SplitRegionResponse response;
   const absl::Status status = co_await SplitAtAll(parts, request, response);

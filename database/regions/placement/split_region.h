@@ -18,6 +18,6 @@ absl::Status CheckSplitCount(int count);
 // Splits at one key after the other, so some splits may remain after an error. A key at which the
 // region begins needs no split. All errors are region errors.
 asio::awaitable<absl::StatusOr<rangepb::SplitRegionResponse>> SplitRegion(
-    TikvStoreParts parts, const rangepb::SplitRegionRequest& request);
+    RegionParts parts, const rangepb::SplitRegionRequest& request);
 
 }  // namespace tinykv::ranges

@@ -13,7 +13,3 @@ tinykv_program(raft-play
     way_script.cc
   DEPENDS stage2a_tasks
   SPEED cold)
-
-if(TINYKV_PRODUCT)
-  add_subdirectory(product) # the playground of the book, with its puzzles
-endif()

@@ -128,6 +128,7 @@ def run_with_faults(workspace: Workspace, read: argparse.Namespace) -> int:
         stage, read.minutes, read.seed, read.rate, network, read.only, read.json, read.history
     )
     options = dataclasses.replace(options, is_serializable=is_serializable)
+    options = dataclasses.replace(options, takes_locks=not workspace.is_handout)
     outcome = build_and_run(workspace, options)
     if options.history:
         level = f" --isolation {SERIALIZABLE}" if is_serializable else ""

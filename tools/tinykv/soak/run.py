@@ -85,6 +85,7 @@ class Options:
     history: Path | None = None
     has_doctor: bool = True
     is_serializable: bool = False
+    takes_locks: bool = True  # The servers of a hand-out have no pessimistic locks.
 
 
 @dataclass
@@ -264,6 +265,8 @@ def load_command(programs: Path, network: Network, options: Options) -> list[str
         "--rest": f"{REST_SECONDS}s",
         "--seed": options.seed,
     }
+    if not options.takes_locks:
+        flags["--locks"] = "false"
     if options.is_serializable:
         flags["--serializable"] = "true"
     if options.history:

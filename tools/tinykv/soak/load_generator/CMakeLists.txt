@@ -13,8 +13,7 @@ tinykv_library(soak_parts
     store_probe.cc
     timestamp_checker.cc
     timestamp_probe.cc
-  DEPENDS common_client common_txn jepsen_writer nlohmann_json::nlohmann_json
-  WITH_PRODUCT)
+  DEPENDS common_client common_txn jepsen_writer nlohmann_json::nlohmann_json)
 tinykv_test(soak_parts_test
   SOURCES
     counters_test.cc
@@ -31,7 +30,6 @@ tinykv_test(soak_parts_test
 tinykv_test(bank_test
   SOURCES bank_test.cc
   DEPENDS soak_parts child_process PkgConfig::HTTPLIB
-  WITH_PRODUCT
   DEFINITIONS TINYKV_STORE_SERVER="stage4-server"
   RUNS stage4-server tinyscheduler-server
   LABELS server)

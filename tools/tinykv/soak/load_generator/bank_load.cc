@@ -22,11 +22,8 @@ constexpr int kRecordedWorkers = 8;
 constexpr Duration kRoundInterval = std::chrono::milliseconds(400);
 constexpr Duration kRoundSpread = std::chrono::milliseconds(20);
 
-TxnMode DrawMode([[maybe_unused]] Random& random) {
-#ifdef TINYKV_PRODUCT
-  if (random.OneIn(3)) return TxnMode::kPessimistic;
-#endif
-  return TxnMode::kOptimistic;
+TxnMode DrawMode(const SoakLoadOptions& options, Random& random) {
+  return options.takes_locks && random.OneIn(3) ? TxnMode::kPessimistic : TxnMode::kOptimistic;
 }
 
 std::string CallName(TxnMode mode, const char* name) {
@@ -86,7 +83,7 @@ void BankLoad::StartClerk(uint32_t clerk, Random random, Executor& executor) {
                         std::max(options_.calls_per_second, 1U);
   const Duration pause(random.Between(mean / 2, mean + mean / 2));
   executor.PostAfter(pause, [this, clerk, random, &executor]() mutable {
-    const TxnMode mode = DrawMode(random);
+    const TxnMode mode = DrawMode(options_, random);
     counters().Call(CallName(mode, "transfer"), true, bank_->Transfer(clerk, random, mode));
     StartClerk(clerk, random, executor);
   });
@@ -106,7 +103,7 @@ void BankLoad::StartRecorded(bool uses_lists, Random random, Executor& executor)
   const Duration until_round = kRoundInterval - SystemClock().Now() % kRoundInterval;
   const Duration pause = until_round + Duration(random.Uniform(kRoundSpread.count()));
   executor.PostAfter(pause, [this, uses_lists, random, &executor]() mutable {
-    const TxnMode mode = DrawMode(random);
+    const TxnMode mode = DrawMode(options_, random);
     const absl::Status status =
         uses_lists ? recorded_->UseLists(random, mode) : recorded_->UseRegister(random, mode);
     // A conflict and a deadlock are correct answers.

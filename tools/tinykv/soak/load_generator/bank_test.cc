@@ -96,9 +96,7 @@ TEST_F(BankTest, NoMoneyIsLostWhileARegionSplitsAndAStoreIsKilled) {
     const uint64_t written = counters.written();
     counters.StartPhase();
     return Eventually([&] {
-#ifdef TINYKV_PRODUCT
       if (counters.ToJson()["calls"].value("pessimistic transfer", 0) == 0) return false;
-#endif
       return (*load)->ReadAll().ok() && counters.written() >= written + 100 &&
              counters.ToJson()["calls"].value("past audit", 0) >= 2;
     });

@@ -35,6 +35,7 @@ struct SoakLoadOptions {
   Duration rest = std::chrono::seconds(60);
   uint64_t seed = 1;
   check::JepsenWriter* history = nullptr;  // null if none is wanted; must outlive the load
+  bool takes_locks = true;                 // A third of the transactions are then pessimistic.
   bool is_serializable = false;            // only for transactions
 };
 

@@ -115,6 +115,8 @@ int Main(int argc, char** argv) {
   app.add_option("--transactions", has_transactions,
                  "transfer money between accounts, instead of writing raw keys")
       ->capture_default_str();
+  app.add_option("--locks", options.takes_locks, "make a third of the transactions pessimistic")
+      ->capture_default_str();
   app.add_option("--serializable", options.is_serializable, "make all transactions serializable")
       ->capture_default_str();
   app.add_option("--keys", options.keys, "keys that are written again and again, or accounts")

@@ -1,6 +1,6 @@
-// RawKeyAccess is the RawAccess of the product. It runs the raw commands of stage 3 on a
+// RawKeysOfStore is the RawAccess of the product. It runs the raw commands of stage 3 on a
 // RawKeySpace. The mode of a request (kvrpcpb.RawMode) says whether it means those keys.
-#include "stage4-txn/server/raw_access.h"
+#include "database/raw/raw_key_access.h"
 
 #include <algorithm>
 #include <utility>
@@ -27,10 +27,10 @@ RawCommands::Answer<Response> RefuseRaw(absl::Status error) {
   co_return error;
 }
 
-class RawKeyAccess final : public RawAccess {
+class RawKeysOfStore final : public RawKeyAccess {
  public:
-  explicit RawKeyAccess(const Parts& parts)
-      : RawAccess(parts),
+  explicit RawKeysOfStore(const Parts& parts)
+      : RawKeyAccess(parts),
         shared_(parts.store.client_storage()),
         limits_(RawLimitsOf(parts.config.limits)),
         check_level_(std::bind_front(parts.check_level, control::kLevelOfRawKeys)),
@@ -41,7 +41,7 @@ class RawKeyAccess final : public RawAccess {
   }
 
   // The threads end before the members that their tasks use.
-  ~RawKeyAccess() override {
+  ~RawKeysOfStore() override {
     watched_.reset();
     sweeping_.reset();
     ranges_.reset();
@@ -55,7 +55,7 @@ class RawKeyAccess final : public RawAccess {
     RawHandlers* const keys = &commands_.handlers();
     AddByMode(table.raw_get, std::bind_front(&RawHandlers::RawGet, keys),
               std::bind_front(&RawHandlers::RawGet, &records()));
-    AddByMode(table.raw_scan, std::bind_front(&RawKeyAccess::Scan, this), scan_records);
+    AddByMode(table.raw_scan, std::bind_front(&RawKeysOfStore::Scan, this), scan_records);
     AddByMode(table.raw_put, std::bind_front(&RawHandlers::CheckAndRawPut, keys));
     AddByMode(table.raw_delete, std::bind_front(&RawHandlers::RawDelete, keys));
     AddByMode(table.raw_put_with_ttl, std::bind_front(&RawCommands::Put, &commands_));
@@ -117,8 +117,8 @@ class RawKeyAccess final : public RawAccess {
 
 }  // namespace
 
-std::unique_ptr<RawAccess> RawAccess::Make(const Parts& parts) {
-  return std::make_unique<RawKeyAccess>(parts);
+std::unique_ptr<RawKeyAccess> RawKeyAccess::Make(const Parts& parts) {
+  return std::make_unique<RawKeysOfStore>(parts);
 }
 
 }  // namespace tinykv

@@ -1,4 +1,4 @@
-// CheckIn is the StoreHooks of the product. It connects a StoreCheck to the scheduler, and runs
+// CheckIn is the StoreHooks of the database. It connects a StoreCheck to the scheduler, and runs
 // a HealthWatch. It also takes the requests of `tinykv-ctl recover`, `restore` and `compact`.
 #include <algorithm>
 #include <atomic>
@@ -15,12 +15,15 @@
 #include "database/check_in/roster.h"
 #include "database/check_in/scheduler_probe.h"
 #include "database/check_in/store_check.h"
+#include "database/compaction/tiered_planner.h"
 #include "database/health/health_watch.h"
 #include "database/recovery/rebuild.h"
 #include "database/regions/ingestion/ingest.h"
 #include "database/regions/learners/learners.h"
 #include "database/regions/merges/merges.h"
 #include "database/regions/placement/utilization_meter.h"
+#include "database/server/additions.h"
+#include "database/tikv/raw_calls.h"
 #include "database/tikv/store_calls.h"
 #include "database/upgrades/format_level.h"
 #include "stage2-raftkv/raftstore/compact_log.h"
@@ -419,23 +422,33 @@ class CheckIn final : public StoreHooks {
 
 namespace tinykv {
 
-void ExtendStore(raftstore::Extensions& extensions, const ServerConfig& config,
-                 std::function<uint32_t()> format_level) {
-  control::AddLearners(extensions, [level = std::move(format_level)] {
-    return level() >= control::kLevelOfLearners;
-  });
+const DatabaseAdditions& DatabaseAdditions::Get() {
+  static const DatabaseAdditions kAdditions;
+  return kAdditions;
+}
+
+void DatabaseAdditions::TuneEngine(lsm::Options& options) const { lsm::UseTieredPlanner(options); }
+
+void DatabaseAdditions::ExtendStore(raftstore::Extensions& extensions, const ServerConfig& config,
+                                    const std::function<uint32_t()>& format_level) const {
+  control::AddLearners(extensions,
+                       [level = format_level] { return level() >= control::kLevelOfLearners; });
   control::AddMerges(extensions);
   // Each start empties this folder.
   extensions.handlers[raft_cmdpb::Ingest] =
       control::IngestHandler(PosixFileSystem(), JoinPath(config.data, "snapshots"));
 }
 
-void ExtendTikvService(TikvService& service, const TikvStoreParts& parts) {
-  ranges::AddStoreCalls(service, parts);
+void DatabaseAdditions::ServeTikvRaw(Server& server, RawCommands& commands,
+                                     const RegionParts& parts) const {
+  InstallTikvRaw(server, commands,
+                 [&parts](TikvService& service) { ranges::AddStoreCalls(service, parts); });
 }
 
-std::unique_ptr<StoreHooks> MakeStoreHooks(const ServerConfig& config, const Server& server,
-                                           const Clock& clock, bool has_transactions) {
+std::unique_ptr<StoreHooks> DatabaseAdditions::MakeStoreHooks(const ServerConfig& config,
+                                                              const Server& server,
+                                                              const Clock& clock,
+                                                              bool has_transactions) const {
   const ClientOptions options = {.address = config.cluster.scheduler,
                                  .credentials = server.credentials(),
                                  .deadline = std::chrono::milliseconds(1500),

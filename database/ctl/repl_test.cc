@@ -5,6 +5,7 @@
 #include "common/base/status.h"
 #include "common/client/attempt.h"
 #include "common/client/failed_attempts.h"
+#include "database/ctl/additions.h"
 
 namespace tinykv::ctl {
 namespace {
@@ -31,7 +32,7 @@ TEST(SplitLine, WantsQuotesClosed) {
 }
 
 TEST(ReplWords, AreAllCommands) {
-  Words words = ReplWords();
+  Words words = ReplWords(kDatabaseAdditions);
   // Hand-outs lack these.
   for (const char* word : {"can-stop", "compact", "completion", "directory", "doctor", "gc",
                            "recover", "restore", "undo", "verify-backup"})

@@ -1,6 +1,5 @@
 // Admission decides when a server starts a request. An overloaded server lets new work wait, or
-// refuses it. product/admission.cc implements this. Hand-outs lack that folder, and their servers
-// start each request at once.
+// refuses it.
 //
 // Thread-safety: safe.
 #pragma once
