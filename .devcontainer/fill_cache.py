@@ -1,7 +1,5 @@
 """Compiles the graders of a new hand-out for the Dockerfile: python3 fill_cache.py [PART…]."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import sys

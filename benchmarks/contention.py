@@ -1,7 +1,5 @@
 """./tinykv bench contention: compares client-go's kinds of transactions on a few accounts."""
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """Measures a continuous backup for ./tinykv bench restore: its lag, its cost and its memory."""
 
-from __future__ import annotations
-
 import contextlib
 import statistics
 import subprocess

@@ -1,7 +1,5 @@
 """./tinykv bench etcd: compares what users run with the current version of etcd."""
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """Starts the default cluster, and measures commands of tinykv-ctl with generated records."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import hashlib

@@ -1,7 +1,5 @@
 """./tinykv bench python: compares our client for Python with tikv-client, or with psycopg."""
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """./tinykv bench restore: compares backup and restore with load; measures a continuous backup."""
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """./tinykv bench scale: measures the default cluster while its data grows, and after a deletion."""
 
-from __future__ import annotations
-
 import argparse
 import base64
 import contextlib

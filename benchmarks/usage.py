@@ -1,7 +1,5 @@
 """Reads from /proc what a process has used."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """./tinykv bench ycsb: measures go-ycsb's workloads A to F."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 from collections.abc import Iterator, Sequence

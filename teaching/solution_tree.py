@@ -3,8 +3,6 @@
 The copy is kept, and only changed files are written. So a build compiles only what has changed.
 """
 
-from __future__ import annotations
-
 import importlib.util
 import json
 import posixpath

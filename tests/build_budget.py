@@ -4,8 +4,6 @@ The measure is the size of the object files. It follows the compile time, but de
 speed of the machine nor on the compiler cache. It does depend on the compiler.
 """
 
-from __future__ import annotations
-
 import platform
 import re
 import shutil

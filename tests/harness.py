@@ -8,8 +8,6 @@ with ExitStack() as stack:  # It kills the servers.
     cluster.ctl.insist("put", "a", "1")
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

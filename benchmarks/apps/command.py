@@ -1,7 +1,5 @@
 """Parses the flags of ./tinykv bench apps, finds the programs, and runs each network."""
 
-from __future__ import annotations
-
 import argparse
 import json
 import shutil

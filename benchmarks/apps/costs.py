@@ -1,7 +1,5 @@
 """Names what a commit costs, and reads these counts from the metrics of our servers."""
 
-from __future__ import annotations
-
 import http.client
 from collections import Counter
 from collections.abc import Mapping, Sequence

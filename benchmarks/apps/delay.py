@@ -4,8 +4,6 @@ All packets to 127.0.0.1 are routed to a TUN device there, and app-bench hands t
 kernel later. So the systems need no proxy and no other settings, and all their links are slow.
 """
 
-from __future__ import annotations
-
 import os
 import pickle
 import shutil

@@ -1,7 +1,5 @@
 """Handles the flags and the programs that the benchmarks with app-bench have in common."""
 
-from __future__ import annotations
-
 import argparse
 import resource
 from collections.abc import Callable, Collection, Sequence

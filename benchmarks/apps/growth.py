@@ -1,7 +1,5 @@
 """Adds stores to a cluster under load, and measures each size."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import statistics

@@ -1,7 +1,5 @@
 """Lists the rows with their targets, and describes a run."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """./tinykv bench overload: measures the rate and the latency against the number of clients."""
 
-from __future__ import annotations
-
 import argparse
 import json
 import time

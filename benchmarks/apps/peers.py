@@ -1,7 +1,5 @@
 """Finds and starts the other databases. Each syncs a commit on a majority before it answers."""
 
-from __future__ import annotations
-
 import shutil
 import socket
 from contextlib import ExitStack

@@ -1,7 +1,5 @@
 """Limits the processor time of servers with control groups, as if each had a machine of its own."""
 
-from __future__ import annotations
-
 import tempfile
 from contextlib import ExitStack
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Turns the rounds into medians, quartiles, ratios and verdicts, and prints them."""
 
-from __future__ import annotations
-
 import math
 import statistics
 from collections.abc import Sequence

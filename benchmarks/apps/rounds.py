@@ -1,7 +1,5 @@
 """Starts the systems of each row, and measures them in turn."""
 
-from __future__ import annotations
-
 import itertools
 import math
 import statistics

@@ -1,7 +1,5 @@
 """./tinykv bench stores: measures how the rate grows with the number of stores."""
 
-from __future__ import annotations
-
 import argparse
 import itertools
 import json

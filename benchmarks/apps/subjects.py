@@ -1,7 +1,5 @@
 """Puts a load on one running system, and measures its speed and its processor time."""
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import json

@@ -1,7 +1,5 @@
 """Measures the time of a sync, and makes the syncs of servers as slow as those of a cloud disk."""
 
-from __future__ import annotations
-
 import ctypes
 import os
 import statistics

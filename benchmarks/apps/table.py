@@ -3,8 +3,6 @@
 Usage: PYTHONPATH=tools python3 -m benchmarks.apps.table FILE...
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Sequence

@@ -6,8 +6,6 @@ A test fails if that file differs from the output. Unlike protoc's own Python co
 not depend on a version of protobuf, and registers nothing in the descriptor pool of the process.
 """
 
-from __future__ import annotations
-
 import base64
 import re
 import subprocess
@@ -42,8 +40,6 @@ Field = pb.FieldDescriptorProto
 TYPES = {Field.TYPE_BYTES: "bytes", Field.TYPE_STRING: "str", Field.TYPE_BOOL: "bool"}
 
 HEAD = '''"""The messages and calls of proto/. Do not edit: generate_messages.py writes them."""
-
-from __future__ import annotations
 
 from ._protobuf import DEFAULT, Message, Method, Schema
 '''

@@ -1,7 +1,5 @@
 """Builds the course book as a site that needs no network: ./tinykv book."""
 
-from __future__ import annotations
-
 import hashlib
 import shutil
 import tarfile

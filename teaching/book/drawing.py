@@ -1,7 +1,5 @@
 """Draws rows of boxes, dots and arrows along one axis, as SVG for light and dark pages."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Iterator
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Checks a built site: its links lead somewhere, and its pages load nothing from a network."""
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Iterator
 from html.parser import HTMLParser

@@ -4,8 +4,6 @@ They are taken from a hand-out, so the site has nothing that students must not g
 Chinese pages and the README come from the repository.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Collection, Mapping

@@ -3,8 +3,6 @@
 README.md in that folder explains the descriptions.
 """
 
-from __future__ import annotations
-
 import shlex
 import sys
 from collections.abc import Callable, Sequence

@@ -5,8 +5,6 @@ translated. If the source has changed since then, the page is stale. The site sa
 fails.
 """
 
-from __future__ import annotations
-
 import hashlib
 import posixpath
 import re

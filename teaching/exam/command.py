@@ -1,7 +1,5 @@
 """./tinykv exam: writes an exam and its key."""
 
-from __future__ import annotations
-
 import tomllib
 from collections.abc import Sequence
 from contextlib import ExitStack

@@ -1,7 +1,5 @@
 """Draws random scenarios until one makes a good question."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any
 

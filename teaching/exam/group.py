@@ -1,7 +1,5 @@
 """Runs a group on the real Raft core, and lets random faults give its members different logs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from functools import cached_property
 from random import Random

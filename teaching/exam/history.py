@@ -1,7 +1,5 @@
 """Draws the question about linearizability, and answers it by trying all orders."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import combinations, permutations

@@ -1,7 +1,5 @@
 """Asks about changes of the members. The real core gets random events, and gives the results."""
 
-from __future__ import annotations
-
 from collections.abc import Set
 from itertools import combinations, product
 from random import Random

@@ -1,7 +1,5 @@
 """Turns the text of an exam into the paper and the key. docs/teach/exams.md has the format."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence

@@ -4,8 +4,6 @@ The core also gives the results. The rules that this file knows only choose amon
 and name the reasons.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import combinations, pairwise, product

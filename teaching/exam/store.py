@@ -1,7 +1,5 @@
 """Sends the single requests of transactions to a real store, which tinykv-dev runs in memory."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import os

@@ -4,8 +4,6 @@ Each line of the input is JSON: the name of a method, such as "KV_GET", and the 
 Each line of the output is the response.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 

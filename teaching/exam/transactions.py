@@ -3,8 +3,6 @@
 The rules that this file knows only choose among the requests, and name the reasons.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import product

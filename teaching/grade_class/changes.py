@@ -1,7 +1,5 @@
 """Finds the marks that differ from those of the last gradebook, and logs them."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping, Sequence
 from pathlib import Path

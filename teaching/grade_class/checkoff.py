@@ -1,7 +1,5 @@
 """Writes the checkoff of a class: a sheet for each student of the gradebook, and the key."""
 
-from __future__ import annotations
-
 import hmac
 import json
 import secrets

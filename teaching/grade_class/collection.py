@@ -5,8 +5,6 @@ older work counts beside it. Without a deadline, the present files count. A sour
 read replaces nothing.
 """
 
-from __future__ import annotations
-
 import copy
 import os
 import tempfile

@@ -1,7 +1,5 @@
 """./tinykv grade-class: collects each submission, grades it in a sandbox, and keeps both."""
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import fcntl

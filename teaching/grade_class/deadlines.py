@@ -1,7 +1,5 @@
 """Reads deadlines, and computes the ends of the late days."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from datetime import UTC, datetime, time, timedelta, timezone, tzinfo

@@ -1,7 +1,5 @@
 """Applies what people have decided: marks that are set by hand, and marks of further columns."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace

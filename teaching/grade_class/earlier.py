@@ -4,8 +4,6 @@ Such a folder has grades.csv and a file results/ID.json for each student. It has
 that were graded nor the deadline, so its results count for the deadline of the present command.
 """
 
-from __future__ import annotations
-
 import csv
 import io
 import hashlib

@@ -1,7 +1,5 @@
 """Writes the results of a class: a CSV file for a gradebook, and a page that shows all tasks."""
 
-from __future__ import annotations
-
 import csv
 import hashlib
 import io

@@ -1,7 +1,5 @@
 """Decides which solutions must run, and runs each of them once, however many students have it."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 import tempfile

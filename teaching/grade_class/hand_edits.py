@@ -1,7 +1,5 @@
 """Keeps a copy of each result file that someone has edited, before a run writes it anew."""
 
-from __future__ import annotations
-
 import shutil
 import tempfile
 import time

@@ -1,7 +1,5 @@
 """Clones a student's repository, and finds the commits that count for a deadline."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """Recognises students whose details have changed, and finds those who share one."""
 
-from __future__ import annotations
-
 import copy
 import os
 import re

@@ -1,7 +1,5 @@
 """Writes the page that ranks a class on the cost ladders. It names no student."""
 
-from __future__ import annotations
-
 import hmac
 import json
 import math

@@ -7,8 +7,6 @@
 Files and runs are never changed or deleted, so each mark that was ever given can be explained.
 """
 
-from __future__ import annotations
-
 import json
 import math
 import os

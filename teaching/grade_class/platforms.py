@@ -4,8 +4,6 @@ Students without a report or an override are left out. A 0 might be the machine'
 empty cell would delete a mark there.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from .gradebook import Row, as_text, csv_text

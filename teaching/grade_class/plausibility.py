@@ -1,7 +1,5 @@
 """Flags passes that honest code cannot have earned, whatever trick has produced them."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Reads the list of a class, as a spreadsheet or a course platform has saved it."""
 
-from __future__ import annotations
-
 import csv
 import io
 import re

@@ -1,7 +1,5 @@
 """Chooses the version that counts for a student, and explains the mark."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Remembers the rules of an assignment, so that a forgotten flag changes no mark."""
 
-from __future__ import annotations
-
 import argparse
 from collections.abc import Sequence
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Writes the code of each student for JPlag and MOSS, and finds copied solutions."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import tempfile

@@ -4,8 +4,6 @@ More time never costs points: a student with an extension has every candidate th
 without it, and none of these has more late days.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass

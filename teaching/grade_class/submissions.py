@@ -1,7 +1,5 @@
 """Finds the students of a class, in a roster or in a folder that a course platform has written."""
 
-from __future__ import annotations
-
 import os
 import re
 import unicodedata

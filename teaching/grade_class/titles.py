@@ -3,8 +3,6 @@
 An export of another system may have a title that is also ours. Such a column must change no mark.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Iterator, Mapping, Sequence

@@ -3,8 +3,6 @@
 teaching/handout/files/constant_bodies.h explains the switch and the constants.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

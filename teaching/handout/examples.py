@@ -5,8 +5,6 @@ graded part instead. Any other command loses the parts and tasks that are not gr
 left, it is marked with the reason.
 """
 
-from __future__ import annotations
-
 import re
 import tomllib
 from collections.abc import Mapping

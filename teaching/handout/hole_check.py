@@ -5,8 +5,6 @@ run in a process, the marker creates a folder with the name of the hole. So clie
 no process needs to end in order.
 """
 
-from __future__ import annotations
-
 import contextlib
 import io
 import json

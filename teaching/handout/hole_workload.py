@@ -3,8 +3,6 @@
 No step depends on the speed of the machine. A step that can miss its moment is repeated.
 """
 
-from __future__ import annotations
-
 import contextlib
 import io
 import signal

@@ -7,8 +7,6 @@ Students merge these commits, and a course may forbid pushes that change .github
 leaves that folder alone, unless the instructor asks for a new workflow.
 """
 
-from __future__ import annotations
-
 import re
 import tempfile
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 Hand-outs lack this folder, so the command exists only in a checkout of the course.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from tinykv import holes

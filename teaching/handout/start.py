@@ -1,7 +1,5 @@
 """./tinykv start: creates a hand-out as a git repository, for a class or to learn alone."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Sequence
 from pathlib import Path

@@ -4,8 +4,6 @@ For a release by stage, the CMake targets of the released parts and the includes
 decide which code stays.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Callable, Collection, Iterable, Mapping

@@ -5,8 +5,6 @@ more part into the student's files, and grades this part with the hand-out's own
 that needs a later hole, even for a single seed, does not pass.
 """
 
-from __future__ import annotations
-
 import json
 import posixpath
 import shlex

@@ -5,8 +5,6 @@ the build, and each function in them has the bodies of all its bugs, one after t
 changes more than bodies and includes needs its files for itself, and may cause another run.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

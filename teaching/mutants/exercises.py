@@ -1,7 +1,5 @@
 """Finds the code that students write: holes, and the classes of the open level and of the track."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from tinykv import cpp_text, holes

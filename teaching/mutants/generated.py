@@ -1,7 +1,5 @@
 """./tinykv mutants --generate: builds the mutants of all exercises at once, and grades each."""
 
-from __future__ import annotations
-
 import re
 import threading
 from collections.abc import Iterator, Mapping, Sequence

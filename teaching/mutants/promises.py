@@ -1,7 +1,5 @@
 """Checks the table of promises, which teaching/planted-bugs/README.md explains, without building."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from collections.abc import Iterator

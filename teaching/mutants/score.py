@@ -1,7 +1,5 @@
 """Runs the generated mutants, and reports how many of them the graders of each part kill."""
 
-from __future__ import annotations
-
 import json
 import tomllib
 from collections.abc import Iterator, Mapping, Sequence

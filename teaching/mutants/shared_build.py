@@ -4,8 +4,6 @@ This works for a bug that changes only the bodies of functions in .cc files. Suc
 one branch for each of its bugs, and one with its right body. A right variant is treated like a bug.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Mapping, Sequence

@@ -4,8 +4,6 @@ A bug needs only its first failure, but a variant must pass all seeds of all its
 that change different functions are turned on together, and are separated only after a failure.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence, Set
 from dataclasses import replace
 

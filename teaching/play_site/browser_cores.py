@@ -4,8 +4,6 @@ The search of each faulty core then finds the shortest solution of its puzzle. N
 the work that a change requires.
 """
 
-from __future__ import annotations
-
 import shutil
 import tomllib
 from collections.abc import Iterable, Mapping, Sequence

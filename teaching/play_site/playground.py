@@ -1,7 +1,5 @@
 """Adds the playground and its puzzles to the site of the book: ./tinykv play --site."""
 
-from __future__ import annotations
-
 import json
 import posixpath
 import re

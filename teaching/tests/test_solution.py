@@ -1,7 +1,5 @@
 """Tests which files --solution builds, with a tiny course."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import os

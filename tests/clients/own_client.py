@@ -1,7 +1,5 @@
 """Builds the wheel of our own client for Python, and installs it in build/clients."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Sequence
 from functools import cache

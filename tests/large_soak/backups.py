@@ -1,7 +1,5 @@
 """Makes backups, and deletes ranges with their history while backups and a stream read them."""
 
-from __future__ import annotations
-
 import random
 import shutil
 from collections.abc import Callable

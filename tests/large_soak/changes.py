@@ -1,7 +1,5 @@
 """Checks that a change stream has exactly the writes of the model, in order."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Writes and scans the cluster with tinykv-ctl, and keeps the model up to date."""
 
-from __future__ import annotations
-
 import contextlib
 import random
 import threading

@@ -1,7 +1,5 @@
 """Runs a scheduler and stores of stage 4 with the default settings, on free ports."""
 
-from __future__ import annotations
-
 import json
 import math
 import re

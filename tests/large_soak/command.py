@@ -1,7 +1,5 @@
 """Adds the flags of ./tinykv soak --large, and runs it."""
 
-from __future__ import annotations
-
 import argparse
 import os
 from collections.abc import Sequence

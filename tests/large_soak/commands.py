@@ -1,7 +1,5 @@
 """Runs tinykv-ctl and curl for many threads, and keeps a log of all commands."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import subprocess

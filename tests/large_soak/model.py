@@ -5,8 +5,6 @@ keys of its batch the same version. While a step runs, or is repeated after an u
 of its keys may have the old version or the new one.
 """
 
-from __future__ import annotations
-
 import bisect
 import threading
 from collections.abc import Iterable, Iterator, Mapping

@@ -4,8 +4,6 @@ cluster.region_bytes limits the disk space of a region, after compression. The m
 space that the pairs between two bounds need. Keys, old versions and indexes only add to it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Runs a large soak: follows the schedule, and then checks each goal."""
 
-from __future__ import annotations
-
 import contextlib
 import math
 import os

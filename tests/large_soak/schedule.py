@@ -1,7 +1,5 @@
 """Draws the order of the writes and the faults from the seed."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Computes keys and values from the seed and their index, so that nothing has to store them."""
 
-from __future__ import annotations
-
 import base64
 import bisect
 import random

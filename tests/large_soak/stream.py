@@ -1,7 +1,5 @@
 """Follows a change stream with `tinykv-ctl watch`, and checks each change."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import re

@@ -1,7 +1,5 @@
 """Runs the clients of a run in threads, and hands their failures to the main thread."""
 
-from __future__ import annotations
-
 import contextlib
 import threading
 import time

@@ -4,8 +4,6 @@ A batch contains the text of its sources, and does not include them. Several che
 look only at the main file, and others treat an included file as a header.
 """
 
-from __future__ import annotations
-
 import bisect
 import itertools
 import re

@@ -4,8 +4,6 @@ The rule compares the entries of one folder, and a package stands for all its mo
 of tools/tinykv and teaching count as those of one folder. Imports inside functions count, too.
 """
 
-from __future__ import annotations
-
 import ast
 import graphlib
 import itertools

@@ -4,8 +4,6 @@ Python files get ruff, and all but tests get mypy. C++ files get clang-tidy, but
 from the commit CLEAN, because it is slow. Older files are exempt, also after a move.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """Describes a C++ file for the house rules, with the layer to which it belongs."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import PurePosixPath

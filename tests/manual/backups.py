@@ -1,7 +1,5 @@
 """Tries a continuous backup that runs as a service, under systemd or Kubernetes."""
 
-from __future__ import annotations
-
 from .pages import Block
 from .roots import Terminal
 

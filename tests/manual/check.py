@@ -1,7 +1,5 @@
 """Defines a scenario, and what it works with."""
 
-from __future__ import annotations
-
 import contextlib
 import time
 from collections.abc import Callable, Sequence

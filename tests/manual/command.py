@@ -1,7 +1,5 @@
 """./tinykv check-manual: runs the commands of the manual on clean systems."""
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import os

@@ -1,7 +1,5 @@
 """Builds the image, and runs the compose file and a container with little memory."""
 
-from __future__ import annotations
-
 from . import docker
 from .check import Check, Scenario, Skipped
 from .one_machine import INSTALL, STEP_SECONDS_MAX

@@ -1,7 +1,5 @@
 """Follows the pages for students and instructors."""
 
-from __future__ import annotations
-
 import re
 
 from .check import Check, Scenario, Skipped

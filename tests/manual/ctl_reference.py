@@ -3,8 +3,6 @@
 Usage, in the folder tools: python3 -m tests.manual.ctl_reference [PROGRAM]
 """
 
-from __future__ import annotations
-
 import re
 import sys
 from collections.abc import Iterator

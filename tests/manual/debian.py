@@ -1,7 +1,5 @@
 """Makes a minimal Debian, which downloads packages with the settings of the host."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re

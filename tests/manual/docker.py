@@ -1,7 +1,5 @@
 """Runs a Docker daemon in a root, where it shares nothing with a daemon of the host."""
 
-from __future__ import annotations
-
 import shlex
 
 from . import debian

@@ -1,7 +1,5 @@
 """Follows the README and the tutorial, and compares the output with the printed one."""
 
-from __future__ import annotations
-
 import os
 import re
 import select

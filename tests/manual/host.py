@@ -3,8 +3,6 @@
 Nothing is ever mounted in the host's mount namespace. So to the host, a root is a plain folder.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

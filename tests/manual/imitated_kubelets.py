@@ -3,8 +3,6 @@
 It runs in the root of the scenario `placement`. Its argument is the URL of `kubectl proxy`.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 import threading

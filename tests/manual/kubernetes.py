@@ -4,8 +4,6 @@ TINYKV_PROGRAMS names a folder with built servers. TINYKV_STEPS chooses some of 
 between them. TINYKV_DNS_SECONDS lets CoreDNS cache the names of pods.
 """
 
-from __future__ import annotations
-
 import itertools
 import json
 import os

@@ -1,7 +1,5 @@
 """Runs a real Kubernetes with one node and CoreDNS in a root, without a way to the outside."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import re

@@ -4,8 +4,6 @@ The arguments are "python", "c++" or "disk", and the number of prefixes. The var
 name the cluster. Each write prints a line with its end, its key, and "ok" or the error.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """Checks the two set-ups that need no Debian: the dev container, and environment.yml."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

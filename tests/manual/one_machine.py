@@ -1,7 +1,5 @@
 """Installs the packages and the archive on one machine with systemd."""
 
-from __future__ import annotations
-
 from .check import Check, Scenario
 from .pages import Block
 from .roots import PACKAGE, USER, Root, Terminal, newcomer, packages_of

@@ -1,7 +1,5 @@
 """Reads the commands that a page of the manual prints."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import textwrap

@@ -4,8 +4,6 @@ The API server, the controllers and the scheduler are real. The nodes are imitat
 runs. TINYKV_STEPS chooses some of CASES, with spaces between them.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 A root keeps our commands from changing the host by accident. It is no defence against an attack.
 """
 
-from __future__ import annotations
-
 import codecs
 import contextlib
 import os

@@ -1,7 +1,5 @@
 """Lists the scenarios, and the blocks of commands that none of them runs."""
 
-from __future__ import annotations
-
 from . import (
     containers,
     course,

@@ -1,7 +1,5 @@
 """Runs the commands of our templates for grading services. Debian stands in for their Ubuntu."""
 
-from __future__ import annotations
-
 import base64
 import json
 import shlex

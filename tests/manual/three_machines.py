@@ -1,7 +1,5 @@
 """Installs a cluster with TLS on three machines with systemd, and disturbs it under a writer."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 

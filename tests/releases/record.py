@@ -7,8 +7,6 @@ It records a continuous backup, so it needs release 1.2.0 or a later one. Earlie
 file wrote the older archives.
 """
 
-from __future__ import annotations
-
 import json
 import shutil
 import signal

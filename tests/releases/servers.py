@@ -1,7 +1,5 @@
 """Runs the servers of a stage on a data folder, with the flags that the first releases had."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """Tests the sentences about compiler errors, with messages recorded from real mistakes."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import os

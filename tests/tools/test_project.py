@@ -1,7 +1,5 @@
 """Tests ./tinykv project: its files and its errors, and the example with real builds."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Runs the commands of CMake and pytest that CONTRIBUTING.md shows. Nothing is compiled."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

@@ -4,8 +4,6 @@ A bug is a head and some replacements of text, and so is a right variant. teachi
 explains the format.
 """
 
-from __future__ import annotations
-
 import difflib
 import io
 import re

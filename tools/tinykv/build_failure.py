@@ -5,8 +5,6 @@ killed a part of it, or if the disk is full. So this module measures the machine
 which files a failed step has used and pointed to. It does not interpret the words of a message.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

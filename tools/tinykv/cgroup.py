@@ -1,7 +1,5 @@
 """Reads the limits of a container or a service. The usual system calls show the whole host."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath

@@ -1,7 +1,5 @@
 """Runs test programs and Python modules of tests side by side, each in a process of its own."""
 
-from __future__ import annotations
-
 import contextlib
 import math
 import os

@@ -3,8 +3,6 @@
 This reads the English messages of GCC and clang as text, so its advice is never a verdict.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

@@ -4,8 +4,6 @@ A sentence must be true for every message that its rule matches. tests/compiler_
 checkout of the course has examples.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

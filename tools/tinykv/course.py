@@ -1,7 +1,5 @@
 """Reads and writes course.toml, which says what a hand-out contains and what counts for marks."""
 
-from __future__ import annotations
-
 import json
 import math
 import re

@@ -3,8 +3,6 @@
 A wrong date makes ninja miss a change, or run CMake again and again.
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import json

@@ -1,7 +1,5 @@
 """Finds the sources in a student's tree that the official grading will ignore."""
 
-from __future__ import annotations
-
 import hashlib
 import posixpath
 import re

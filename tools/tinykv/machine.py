@@ -1,7 +1,5 @@
 """Measures whether the machine can do its work, so that its problems are blamed on no code."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import os

@@ -5,8 +5,6 @@ formatted: a binary operator has white space on both sides, and the brackets of 
 none.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator

@@ -4,8 +4,6 @@ Both put their folder first in PATH, and often have their own compiler, protoc a
 would mix those with the system's libraries. docs/book/setup.md says how a user asks for one.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 from collections.abc import Sequence

@@ -4,8 +4,6 @@ A filled hole leaves no mark in its file. So each hand-out lists its holes in ST
 finds the function by its name and its parameters. It needs no git history.
 """
 
-from __future__ import annotations
-
 import itertools
 import json
 import re

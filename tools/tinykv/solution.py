@@ -7,8 +7,6 @@ A hand-out or a patch may be a stranger's code. A command then runs itself again
 without --solution, in the copy of the checkout that has this code.
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import hashlib

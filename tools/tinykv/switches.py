@@ -3,8 +3,6 @@
 ./tinykv checkoff and ./tinykv mutants use this, so that they need one build for all their bugs.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ If the environment variable TINYKV_TIMES names a file, each stage and each check
 it: its kind, its wall and processor seconds, and its name, separated by tabs. .ci/run prints them.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import time

@@ -7,8 +7,6 @@ A course may forbid pushes with a commit that changes .github/. If the hand-out'
 bring one, the update becomes a single commit without that history, and without that change.
 """
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Sequence
 from pathlib import Path

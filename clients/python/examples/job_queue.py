@@ -9,8 +9,6 @@ If a worker dies, its claim expires, and another worker takes the job.
     QUEUE/finished        the number of results
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import math

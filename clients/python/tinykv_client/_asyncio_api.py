@@ -1,7 +1,5 @@
 """The classes for asyncio. The classes for threads document the details of their methods."""
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 from collections.abc import (

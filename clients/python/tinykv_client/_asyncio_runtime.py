@@ -4,8 +4,6 @@ It uses the channels of the threads instead of grpc.aio. So a database belongs t
 heartbeats and the ends of commits continue while a loop is blocked, or after it has ended.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Callable, Sequence

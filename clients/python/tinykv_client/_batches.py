@@ -1,7 +1,5 @@
 """Splits many keys into requests, and sends these in parallel."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import deque
 from collections.abc import Awaitable, Callable, Mapping, Sequence

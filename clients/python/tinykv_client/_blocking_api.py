@@ -1,7 +1,5 @@
 """The classes for threads. They only check arguments, and run the coroutines of the protocol."""
 
-from __future__ import annotations
-
 import inspect
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence

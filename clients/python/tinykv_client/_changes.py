@@ -1,7 +1,5 @@
 """Reads what transactions have committed in a range, in the order of their commits."""
 
-from __future__ import annotations
-
 import heapq
 import time
 from collections import deque

@@ -1,7 +1,5 @@
 """Makes single calls of gRPC, without retries."""
 
-from __future__ import annotations
-
 import math
 import os
 import re

@@ -3,8 +3,6 @@
 asyncio uses a thread for this, too, so that a job keeps its claim while it blocks the event loop.
 """
 
-from __future__ import annotations
-
 import threading
 import time
 from dataclasses import replace

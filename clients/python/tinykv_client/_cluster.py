@@ -1,7 +1,5 @@
 """Holds what the transactions of a database share, and handles exit and fork."""
 
-from __future__ import annotations
-
 import atexit
 import math
 import os

@@ -9,8 +9,6 @@ The result is never a lie: except after OutcomeUnknownError, a commit that has r
 written nothing, and never will.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping
 from dataclasses import dataclass

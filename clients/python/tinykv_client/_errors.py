@@ -1,7 +1,5 @@
 """The exceptions of the client."""
 
-from __future__ import annotations
-
 import enum
 
 from . import _messages as pb

@@ -1,7 +1,5 @@
 """Expiring keys are a timetable in which a key is due when it expires."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import AsyncIterator, Coroutine, Iterator
 from functools import partial

@@ -5,8 +5,6 @@ fork waits for the open calls, and new calls wait for the fork. Each side first 
 and then looks for the other. This needs no lock, which an interrupt could leave held.
 """
 
-from __future__ import annotations
-
 import os
 import threading
 import time

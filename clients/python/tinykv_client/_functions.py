@@ -5,8 +5,6 @@ object that would do the work later. So the checks look at the result, too, and 
 threads and calls in thread pools that the function has started.
 """
 
-from __future__ import annotations
-
 import asyncio
 import concurrent.futures
 import gc

@@ -1,7 +1,5 @@
 """Lets other greenlets run while one waits for gRPC, if the program uses gevent."""
 
-from __future__ import annotations
-
 import functools
 import importlib
 import sys

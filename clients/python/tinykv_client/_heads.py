@@ -6,8 +6,6 @@ late. So a process scans each part of the range only once, and asks the change s
 happened in the parts that it has passed.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from ._changes import read_changes

@@ -1,7 +1,5 @@
 """Keeps the locks of running transactions alive."""
 
-from __future__ import annotations
-
 import threading
 import time
 import weakref

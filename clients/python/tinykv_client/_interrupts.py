@@ -7,8 +7,6 @@ grpcio uses such locks, and finish_with_statements() releases them. To make each
 thread would also work, but it slows every call down.
 """
 
-from __future__ import annotations
-
 import contextlib
 import inspect
 import threading

@@ -1,7 +1,5 @@
 """Decides how long the attempts of an operation take, and when it gives up."""
 
-from __future__ import annotations
-
 import random
 import time
 from typing import Any

@@ -1,7 +1,5 @@
 """Checks the keys and ranges of callers, and converts keys to the bounds of regions."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

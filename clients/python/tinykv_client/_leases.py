@@ -7,8 +7,6 @@ A renewal writes only the second key, so it causes no conflict for the holder's 
 change of the lease writes that key, so the changes need only snapshot isolation.
 """
 
-from __future__ import annotations
-
 import os
 import socket
 import uuid

@@ -4,8 +4,6 @@ A client may die at any time, and then its locks stay. They name the primary key
 transaction, whose region knows whether it was committed (Percolator, section 2.2).
 """
 
-from __future__ import annotations
-
 import threading
 from collections import OrderedDict
 from collections.abc import Callable, Iterable

@@ -1,7 +1,5 @@
 """The messages and calls of proto/. Do not edit: generate_messages.py writes them."""
 
-from __future__ import annotations
-
 from ._protobuf import DEFAULT, Message, Method, Schema
 
 _SCHEMA = Schema(

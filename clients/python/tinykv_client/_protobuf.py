@@ -1,7 +1,5 @@
 """Turns the declarations of _messages.py into classes of protobuf."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """A queue is a timetable of jobs. A worker claims a job by moving it into the future."""
 
-from __future__ import annotations
-
 import inspect
 import random
 import re

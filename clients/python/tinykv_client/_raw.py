@@ -1,7 +1,5 @@
 """Reads and writes raw keys, which have no transactions."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

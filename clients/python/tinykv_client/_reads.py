@@ -1,7 +1,5 @@
 """Reads keys and ranges at a timestamp."""
 
-from __future__ import annotations
-
 import sys
 import time
 from collections import deque

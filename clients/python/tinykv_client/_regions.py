@@ -1,7 +1,5 @@
 """The cache of regions. It makes no calls."""
 
-from __future__ import annotations
-
 import threading
 from bisect import bisect_left, bisect_right
 from typing import NamedTuple

@@ -5,8 +5,6 @@ again at once, and new ones could overtake them until their time is over. Turns 
 databases, so a transaction that keeps failing makes a reservation in the stores.
 """
 
-from __future__ import annotations
-
 import time
 
 from ._attempts import Attempt, Run, leave

@@ -1,7 +1,5 @@
 """Sends a request to the leader of its region, and repeats it until it is answered."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Sequence
 from functools import lru_cache, partial

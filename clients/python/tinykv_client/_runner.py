@@ -1,7 +1,5 @@
 """Lets leases, queues and expiring keys run their transactions, from threads or from asyncio."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Awaitable, Callable, Coroutine
 from typing import Any, Protocol

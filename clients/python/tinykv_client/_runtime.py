@@ -5,8 +5,6 @@ block instead of suspending. So finish() can run such a coroutine in the caller'
 event loop.
 """
 
-from __future__ import annotations
-
 import contextlib
 import queue
 import time

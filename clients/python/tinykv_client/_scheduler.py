@@ -1,7 +1,5 @@
 """Finds the scheduler's leader, follows it, and calls it."""
 
-from __future__ import annotations
-
 import itertools
 import threading
 import time

@@ -4,8 +4,6 @@ RangesRequest in proto/kvextpb.proto describes the two calls. database/client/ h
 design in C++.
 """
 
-from __future__ import annotations
-
 import contextlib
 import time
 from collections.abc import Awaitable, Callable, Iterable

@@ -3,8 +3,6 @@
 stage2-raftkv/raftstore/extras/ticket_gate.h has the rules and their proof.
 """
 
-from __future__ import annotations
-
 import threading
 import time
 

@@ -8,8 +8,6 @@ key, so snapshot isolation is enough to keep the index exact. Applications have 
 this format must never change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from functools import lru_cache

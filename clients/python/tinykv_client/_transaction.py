@@ -1,7 +1,5 @@
 """The state of a transaction: its reads, its buffered writes, its pessimistic locks and its end."""
 
-from __future__ import annotations
-
 import re
 import threading
 import time

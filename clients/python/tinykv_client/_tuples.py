@@ -15,8 +15,6 @@ Each part is the number of its type, followed by bytes of which none is a prefix
 Applications have stored such keys, so this format must never change.
 """
 
-from __future__ import annotations
-
 import contextlib
 import math
 import struct

@@ -1,7 +1,5 @@
 """Queues in which the transactions of one database wait for keys."""
 
-from __future__ import annotations
-
 import threading
 from collections import deque
 from collections.abc import Callable, Iterable

@@ -4,8 +4,6 @@ ThreadPoolExecutor does not fit: it refuses work as soon as the main thread has 
 other threads still use the database, and its queue has no limit.
 """
 
-from __future__ import annotations
-
 import logging
 import queue
 import threading

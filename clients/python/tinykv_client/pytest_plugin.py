@@ -1,7 +1,5 @@
 """Fixtures that give each test an empty cluster in memory. pytest finds them by itself."""
 
-from __future__ import annotations
-
 import json
 import os
 import select

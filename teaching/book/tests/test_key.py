@@ -1,7 +1,5 @@
 """Tests that each question of the book has an answer, and that students do not get the key."""
 
-from __future__ import annotations
-
 import re
 import unittest
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests the site of the book: its pages, its links, and a browser that has no network."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import tempfile

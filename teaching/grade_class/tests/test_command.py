@@ -1,7 +1,5 @@
 """Grades a class in real sandboxes. The grader of the release runs a solution as Python."""
 
-from __future__ import annotations
-
 import contextlib
 import csv
 import io

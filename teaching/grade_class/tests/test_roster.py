@@ -1,7 +1,5 @@
 """Tests that rosters from any spreadsheet give the same students, or a clear message."""
 
-from __future__ import annotations
-
 import unicodedata
 from datetime import UTC
 

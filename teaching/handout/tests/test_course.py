@@ -1,7 +1,5 @@
 """Tests course.toml, and what its settings do to the hand-out of this course."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

@@ -1,7 +1,5 @@
 """Tests the markers and the verdict of ./tinykv handout --check-cluster."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import subprocess

@@ -1,7 +1,5 @@
 """Tests what the dev container's image compiles, and that it refuses solutions."""
 
-from __future__ import annotations
-
 import runpy
 import sys
 from unittest import mock

@@ -1,7 +1,5 @@
 """Compares the book's pages for the open level and the track with the generated hand-out."""
 
-from __future__ import annotations
-
 import re
 import unittest
 from collections.abc import Collection, Mapping

@@ -1,7 +1,5 @@
 """Tests that updates keep the settings of an instructor and the work of a student."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import os

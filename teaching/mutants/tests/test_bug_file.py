@@ -1,7 +1,5 @@
 """Tests the format of the files of planted bugs, and the commands that read them."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import random

@@ -1,7 +1,5 @@
 """Tests the check that planted bugs compile, and runs it on the bugs of this checkout."""
 
-from __future__ import annotations
-
 import json
 import os
 import unittest

@@ -1,7 +1,5 @@
 """Tests the generated mutants: compiles a function with all of them, and runs each one."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import unittest

@@ -1,7 +1,5 @@
 """Runs many bugs from one build, in a small course whose grader is really compiled."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import json

@@ -6,8 +6,6 @@ It prints the transactions per second, and the microseconds of processor time th
 this process have used for each. Each thread or task has its own key. An increment is serializable.
 """
 
-from __future__ import annotations
-
 import asyncio
 import importlib
 import sys

@@ -6,8 +6,6 @@ It needs an empty cluster. It prints the microseconds of processor time that thi
 for each job, session and commit, and the time that has passed for each.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import re

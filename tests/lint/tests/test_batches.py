@@ -1,7 +1,5 @@
 """Tests that clang-tidy finds the same in a batch as in each of its sources."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """Tests which files ./tinykv lint --new checks."""
 
-from __future__ import annotations
-
 from tests.lint import new_files
 from tests.tools.helpers import ScratchTest, git
 from tinykv.console import Failure

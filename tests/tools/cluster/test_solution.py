@@ -1,7 +1,5 @@
 """Tests up, status and down for a cluster with a student's solution, with fake_server.py."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import io

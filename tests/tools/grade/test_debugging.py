@@ -1,7 +1,5 @@
 """Tests what helps to find a mistake: --prints, paths of errors, and ./tinykv debug."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import json

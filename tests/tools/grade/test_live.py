@@ -1,7 +1,5 @@
 """Tests that ./tinykv grade prints what it knows early, and still ends with the same report."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import json

@@ -1,7 +1,5 @@
 """Tests what helps a student who learns alone: the next step, and grading after each save."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import itertools

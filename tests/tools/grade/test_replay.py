@@ -1,7 +1,5 @@
 """Tests that a failure names the student's functions, and shows only the prints of its example."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Uses the playground in Chromium as a reader does, with a real mouse and real keys."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import json

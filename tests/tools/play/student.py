@@ -1,7 +1,5 @@
 """Creates the hand-out of a student who has solved part 2a, except for some bugs."""
 
-from __future__ import annotations
-
 import contextlib
 import subprocess
 from collections.abc import Iterator

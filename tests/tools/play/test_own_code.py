@@ -1,7 +1,5 @@
 """Tests ./tinykv play in a real browser, in the hand-out of a student whose voters vote twice."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """Tests the server of the playground and its limits, with stand-ins for the core."""
 
-from __future__ import annotations
-
 import http.client
 import json
 import os

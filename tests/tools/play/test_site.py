@@ -1,7 +1,5 @@
 """Tests the playground of the book in a real browser. It opens the page as a file."""
 
-from __future__ import annotations
-
 import base64
 import json
 import re

@@ -1,7 +1,5 @@
 """Tests the playground of a student who has written elections, but no replication."""
 
-from __future__ import annotations
-
 import os
 import re
 import tempfile

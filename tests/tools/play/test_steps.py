@@ -1,7 +1,5 @@
 """Tests the recordings of failures. One build has all bugs, and no test needs a browser."""
 
-from __future__ import annotations
-
 import os
 import re
 import tempfile

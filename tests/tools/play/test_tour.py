@@ -1,7 +1,5 @@
 """Tests that the tour has its narration, and tells the truth about the reference core."""
 
-from __future__ import annotations
-
 import unittest
 
 from tinykv.play import command, opening, tour

@@ -1,7 +1,5 @@
 """Tests the goals that hold while a fault lasts, with a simulated cluster and clock."""
 
-from __future__ import annotations
-
 import math
 import unittest
 from unittest import mock

@@ -3,8 +3,6 @@
 All files are first written to a draft folder, so a failure of openssl changes nothing.
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import dataclasses

@@ -1,7 +1,5 @@
 """Has the names of the pods of tools/packaging/kubernetes.yaml, and the text of their secret."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Mapping
 

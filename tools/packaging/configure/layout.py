@@ -1,7 +1,5 @@
 """Describes a cluster of several machines, and checks the names that its files will contain."""
 
-from __future__ import annotations
-
 import ipaddress
 import json
 import os

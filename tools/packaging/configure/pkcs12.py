@@ -1,7 +1,5 @@
 """Packs a user's certificate and key into a PKCS#12 file, which browsers can import."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

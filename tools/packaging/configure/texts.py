@@ -1,7 +1,5 @@
 """Has the texts of the files that a host or a client gets."""
 
-from __future__ import annotations
-
 import shlex
 from pathlib import Path
 

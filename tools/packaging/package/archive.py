@@ -4,8 +4,6 @@ It has all shared libraries of the programs except those of glibc. So it runs on
 glibc is at least as new as that of the machine that has made it.
 """
 
-from __future__ import annotations
-
 import platform
 import re
 import shutil

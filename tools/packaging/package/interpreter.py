@@ -1,7 +1,5 @@
 """Copies launcher.py and the running Python into the archive, so that its users need no Python."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

@@ -4,8 +4,6 @@ In place of a checkout, any folder of the user has the state in .tinykv. So the 
 read-only, and a newer one finds the same data.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 from pathlib import Path

@@ -4,8 +4,6 @@ The mistakes are generated mutants. Each gets a whole copy of its function's bod
 runs is exactly the code that a sheet shows.
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import re

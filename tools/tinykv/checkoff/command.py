@@ -1,7 +1,5 @@
 """./tinykv checkoff in a hand-out: writes a sheet for practice."""
 
-from __future__ import annotations
-
 import json
 import secrets
 import subprocess

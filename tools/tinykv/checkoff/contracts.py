@@ -4,8 +4,6 @@ These are the contracts for the calls in the right function and in the example, 
 functions. Without the latter, the list would betray a call that the bug has removed.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

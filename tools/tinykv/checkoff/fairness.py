@@ -1,7 +1,5 @@
 """Says why a sheet would be easier or harder than the others of a class."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 

@@ -1,7 +1,5 @@
 """Writes the sheet that a student gets, and the key for the instructor."""
 
-from __future__ import annotations
-
 import difflib
 import hashlib
 import textwrap

@@ -3,8 +3,6 @@
 This changes the sources and runs them, so it is started in a copy of the tree.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import random

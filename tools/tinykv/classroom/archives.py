@@ -3,8 +3,6 @@
 A student has chosen the names and the sizes. So nothing is unpacked to a disk here.
 """
 
-from __future__ import annotations
-
 import bz2
 import gzip
 import hashlib

@@ -1,7 +1,5 @@
 """./tinykv autograde: grades a student's tree with the kit of this release."""
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import errno

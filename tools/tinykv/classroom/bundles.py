@@ -1,7 +1,5 @@
 """Packs a release as an autograder for Gradescope or Classroom 50."""
 
-from __future__ import annotations
-
 import zipfile
 from collections.abc import Mapping, Sequence
 from pathlib import Path

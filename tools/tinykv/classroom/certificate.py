@@ -1,7 +1,5 @@
 """Writes a student's certificate, and compares one with a new grading of the student's code."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Sequence

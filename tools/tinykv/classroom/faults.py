@@ -4,8 +4,6 @@ A forged pass does not depend on what the code does, so it survives a fault that
 survives. Each fault is off unless an environment variable with a secret name is set.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import secrets

@@ -5,8 +5,6 @@ its part of what is left when it starts. A task that this has cut short runs aga
 have left more time than it had.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace

@@ -4,8 +4,6 @@ The student's code can write to all files of this user, also to this program's o
 read the secret for the signature, which arrives on stdin before that code runs.
 """
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import hmac

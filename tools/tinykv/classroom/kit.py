@@ -4,8 +4,6 @@ The kit is a copy of the release with its build. No code of a student takes part
 Its given code has the switched faults of faults.py.
 """
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import shutil

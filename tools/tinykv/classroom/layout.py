@@ -1,7 +1,5 @@
 """Finds the place in the release for each file of a submission, however it was packed."""
 
-from __future__ import annotations
-
 import os
 import posixpath
 import re

@@ -4,8 +4,6 @@ A student's code may have written that report. So only its known verdicts count,
 weights come from the release.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from dataclasses import dataclass

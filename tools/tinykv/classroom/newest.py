@@ -1,7 +1,5 @@
 """Lets a workflow name the parts that were released last, so that no release has to change it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from .. import course

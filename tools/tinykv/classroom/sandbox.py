@@ -4,8 +4,6 @@ The code sees the system's programs, the tools of exposed.py, the kit and its ow
 network except for its own loopback. It can write only to file systems that end with it.
 """
 
-from __future__ import annotations
-
 import os
 import secrets
 import shutil

@@ -1,7 +1,5 @@
 """Reports marks to GitHub, GitLab, Gradescope or Classroom 50, for graders/classroom/report.py."""
 
-from __future__ import annotations
-
 import argparse
 import base64
 import json

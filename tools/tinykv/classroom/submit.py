@@ -1,7 +1,5 @@
 """./tinykv submit: packs the files that count into a zip file, and names those that do not."""
 
-from __future__ import annotations
-
 import io
 import os
 import runpy

@@ -1,7 +1,5 @@
 """Waits until the stores of a cluster with a scheduler have all copies of its regions."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections import Counter

@@ -4,8 +4,6 @@ Otherwise, if the first `up` is killed, the next one would take the folders that
 the whole cluster.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator, Sequence
 from pathlib import Path

@@ -4,8 +4,6 @@ The archive has this code and an interpreter for it. There, the programs are bui
 other names, and its users know no stages.
 """
 
-from __future__ import annotations
-
 import os
 import shlex
 import shutil

@@ -4,8 +4,6 @@ Without them, it would serve the data without TLS, or create an empty cluster in
 a checkout, a flag that is left out has its default.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import json
 from pathlib import Path

@@ -3,8 +3,6 @@
 A wrong solution can damage data, and may save records that only it understands.
 """
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """./tinykv cost: grades a solution, measures it, and prints its rungs."""
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import json

@@ -1,7 +1,5 @@
 """Reads the cost ladders from graders/*/costs.toml, and finds the rung of a solution."""
 
-from __future__ import annotations
-
 import math
 import tomllib
 from collections.abc import Mapping, Sequence

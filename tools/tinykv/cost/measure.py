@@ -1,7 +1,5 @@
 """Runs the tasks of the ladders, and reads their figures (graders/task/cost.h)."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Prints the figures of the ladders for people."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from ..console import BOLD, colour, say

@@ -4,8 +4,6 @@ A compiler error comes first, then the first failure, then the first open hole, 
 follows the graded tasks. "First" always means the order of the book.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Sorts holes and tasks into the order in which the book teaches them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path

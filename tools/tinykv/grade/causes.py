@@ -4,8 +4,6 @@ The grader cannot know the cause of a failure. But one mistake often ends severa
 same message, and then it is enough to read one of them.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Hashable
 

@@ -4,8 +4,6 @@
 right grader, and lets gdb start it through WRAPPER, a script that adds the flags.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -1,7 +1,5 @@
 """Recognizes a task that has failed because of the machine. Such a task gets no verdict."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import signal

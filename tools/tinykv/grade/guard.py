@@ -4,8 +4,6 @@ A student's code runs in the grader's process, and may write to the result pipe.
 gets a key, which graders/task/report_key.h hides until the task has passed.
 """
 
-from __future__ import annotations
-
 import os
 import secrets
 from collections.abc import Sequence

@@ -4,8 +4,6 @@ Nothing here may flag what honest code does: debug output to any file, static ob
 variables, exit(), or stack traces. The manual for instructors lists what this does not find.
 """
 
-from __future__ import annotations
-
 import functools
 import json
 import re

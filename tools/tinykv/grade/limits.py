@@ -4,8 +4,6 @@ A Meter reads /proc while the task runs. The kernel's own limits would not do: s
 terabytes of addresses, and a failed allocation does not show where the student's code was.
 """
 
-from __future__ import annotations
-
 import math
 import os
 import resource

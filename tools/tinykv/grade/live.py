@@ -5,8 +5,6 @@ as usual, and is ended if it gets beyond these seeds. So any result that it give
 failure is found and shrunk only once. The other tasks run afterwards, from their first seed.
 """
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Callable, Mapping, Sequence

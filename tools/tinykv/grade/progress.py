@@ -1,7 +1,5 @@
 """Remembers which tasks of a hand-out have passed, and when. The next step depends on this."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 from collections.abc import Mapping

@@ -4,8 +4,6 @@ The result has the functions that ran last, the prints of the example alone, and
 exception. graders/task/replay.h describes the grader's side.
 """
 
-from __future__ import annotations
-
 import json
 import tempfile
 from collections import Counter

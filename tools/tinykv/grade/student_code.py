@@ -1,7 +1,5 @@
 """Finds the functions that a student writes in one part, in the sources and in a grader program."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

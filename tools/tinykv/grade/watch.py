@@ -1,7 +1,5 @@
 """./tinykv grade --watch: grades again whenever a source file is saved."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import time

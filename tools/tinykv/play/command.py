@@ -1,7 +1,5 @@
 """./tinykv play: builds the Raft core of this tree, and serves the playground for it."""
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import errno

@@ -1,7 +1,5 @@
 """Runs the student's core. Each call has its own process, so a crash ends only that call."""
 
-from __future__ import annotations
-
 import json
 import re
 import resource

@@ -1,7 +1,5 @@
 """Finds what the page shows first: a file, a script of the graders, or the failure of a task."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

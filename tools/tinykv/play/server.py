@@ -1,7 +1,5 @@
 """Serves the page on loopback, and passes its scripts to the core."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -1,7 +1,5 @@
 """Collects the files of the page, and the scripts that it offers."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Records the shrunk failure of a task that has scenes (graders/raft/scene.h), step by step."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -9,8 +9,6 @@ have one of these keys, and continues in lines that begin with "#   ":
   right, wrong, why   are an answer that the reader can choose, and the explanation
 """
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Any

@@ -3,8 +3,6 @@
 A bug is planted in a copy of the tree, so an interrupted run cannot leave it in a team's files.
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import textwrap

@@ -1,7 +1,5 @@
 """Reads and creates the folder of a final project, with its tasks and its planted bugs."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from dataclasses import dataclass, replace

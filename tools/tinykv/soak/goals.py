@@ -1,7 +1,5 @@
 """Checks what must hold while a partial fault lasts: writes go on, and doctor names the cause."""
 
-from __future__ import annotations
-
 import re
 
 from ..console import Failure
