@@ -8,8 +8,12 @@
 
 #include <functional>
 #include <memory>
+#include <string>
+#include <utility>
 
 #include "common/client/txn/cluster.h"
+#include "common/server/handler_runner.h"
+#include "common/server/rpc.h"
 #include "stage4-txn/server/call_table.h"
 #include "stage4-txn/server/raw_access.h"
 #include "stage4-txn/server/store_parts.h"
