@@ -176,4 +176,4 @@ tinykv_test(lsm_db_test
 # This test replaces a function of the C library, so it needs a program of its own.
 tinykv_test(lsm_db_real_log_test SOURCES db/db_real_log_test.cc DEPENDS lsm LABELS lsm threads)
 
-tinykv_test(lsm_db_stress_test SOURCES db_stress_test.cc DEPENDS lsm LABELS lsm threads)
+tinykv_test(lsm_db_stress_test SOURCES db_stress_test.cc DEPENDS lsm LABELS lsm small threads)

@@ -231,8 +231,9 @@ endfunction()
 # tinykv_test(NAME SOURCES foo_test.cc DEPENDS … LABELS stage1) creates a GoogleTest program, which is one ctest case.
 # RUNS lists the programs that the test starts. They are built with it.
 #
-# It also gets the label "quick" or "slow", and only `./tinykv test --all` builds and runs slow ones. A test is slow if
-# it has this label, starts servers, or belongs to the graders or the tools.
+# It also gets one of the labels "quick", "slow" and "long". `./tinykv test` builds and runs the quick ones, `--all` adds
+# the slow ones, and the long ones belong to `./tinykv check-all`. A test is slow if it starts servers, or belongs to the
+# graders or the tools. The tests of the benchmarks are long.
 function(tinykv_test name)
   if(NOT PROJECT_IS_TOP_LEVEL OR NOT BUILD_TESTING)
     return()
@@ -251,9 +252,11 @@ function(tinykv_test name)
     add_dependencies(${program} ${ARG_RUNS})
   endif()
   file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
-  if("server" IN_LIST ARG_LABELS OR folder MATCHES "^(graders|tools|tests|benchmarks)(/|$)")
+  if(folder MATCHES "^benchmarks(/|$)" OR "long" IN_LIST ARG_LABELS)
+    list(APPEND ARG_LABELS long)
+  elseif(folder MATCHES "^(graders|tools|tests)(/|$)" OR ARG_LABELS MATCHES "(^|;)(server|slow)(;|$)")
     list(APPEND ARG_LABELS slow)
-  elseif(NOT "slow" IN_LIST ARG_LABELS)
+  else()
     list(APPEND ARG_LABELS quick)
   endif()
   get_target_property(has_test ${program} TINYKV_LABELS)
@@ -261,7 +264,7 @@ function(tinykv_test name)
   if(NOT has_test)
     add_test(NAME ${program} COMMAND ${program})
     # RapidCheck gets a fixed seed, so that failures are reproducible. A seed in the caller's RC_PARAMS overrides it.
-    set_tests_properties(${program} PROPERTIES TIMEOUT 1200 ENVIRONMENT_MODIFICATION "RC_PARAMS=string_prepend:seed=1 "
+    set_tests_properties(${program} PROPERTIES ENVIRONMENT_MODIFICATION "RC_PARAMS=string_prepend:seed=1 "
       LABELS "$<REMOVE_DUPLICATES:$<TARGET_PROPERTY:${program},TINYKV_LABELS>>")
   endif()
 endfunction()

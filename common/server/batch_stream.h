@@ -109,7 +109,7 @@ class BatchStream final : public Rpc::StreamReactor {
 
   static void InBurst(const auto& work) {
 #pragma GCC diagnostic push
-#ifndef __clang__  // g++ 14 does not see that ~Burst() clears the pointer to this object.
+#ifndef __clang__  // g++ does not see that ~Burst() clears the pointer to this object.
 #pragma GCC diagnostic ignored "-Wdangling-pointer"
 #endif
     const Burst burst;

@@ -33,8 +33,7 @@ auto HandlerOf(const kvextpb::ChangesRequest&) { return &TxnHandlers::KvChanges;
 
 template <typename Request>
 asio::awaitable<TxnResponse> HandleTyped(TxnHandlers& handlers, Request request) {
-  const auto handler = HandlerOf(request);  // g++ 15 crashes if this is part of the next line.
-  auto result = co_await (handlers.*handler)(request);
+  auto result = co_await (handlers.*HandlerOf(request))(request);
   if (result.ok()) co_return *std::move(result);
   ResponseTo<Request> response;
   SetError(response, result.status());

@@ -1,20 +1,24 @@
-# Generate the messages of fuzz_inputs.proto, in the same way as proto/CMakeLists.txt.
+# Generate the messages of the inputs, in the same way as proto/CMakeLists.txt.
 set(gen ${CMAKE_CURRENT_BINARY_DIR}/gen)
 file(MAKE_DIRECTORY ${gen}/proto)
-tinykv_generate(fuzz_inputs pb -I ${PROJECT_SOURCE_DIR}/database/proto --cpp_out=${gen}/proto)
-add_custom_target(fuzz_headers DEPENDS ${generated})
-add_dependencies(generated_headers fuzz_headers)
-add_library(fuzz_inputs STATIC ${generated})
-tinykv_speed(fuzz_inputs cold)
-add_dependencies(fuzz_inputs fuzz_headers)
-target_include_directories(fuzz_inputs SYSTEM PUBLIC ${gen})
+foreach(name engine_inputs fuzz_inputs)
+  set(generated "")
+  tinykv_generate(${name} pb -I ${PROJECT_SOURCE_DIR}/database/proto --cpp_out=${gen}/proto)
+  add_custom_target(${name}_headers DEPENDS ${generated})
+  add_dependencies(generated_headers ${name}_headers)
+  add_library(${name} STATIC ${generated})
+  tinykv_speed(${name} cold)
+  add_dependencies(${name} ${name}_headers)
+  target_include_directories(${name} SYSTEM PUBLIC ${gen})
+endforeach()
+target_link_libraries(engine_inputs PUBLIC tinykv_protobuf)
 target_link_libraries(fuzz_inputs PUBLIC lock_proto)
 
 # Each fuzzer links only the code that it tests, because libFuzzer reads all coverage counters after each input.
-tinykv_library(fuzz_files SOURCES engine_files.cc DEPENDS fuzz_inputs lsm_format SPEED cold)
+tinykv_library(fuzz_files SOURCES engine_files.cc DEPENDS engine_inputs lsm_format SPEED cold)
 tinykv_library(fuzz_engine SOURCES log_fuzzer.cc manifest_fuzzer.cc table_fuzzer.cc DEPENDS fuzz_files lsm sim SPEED cold)
 tinykv_library(fuzz_batches SOURCES batches_fuzzer.cc DEPENDS fuzz_inputs sim tikv_raw SPEED cold)
-tinykv_library(fuzz_config SOURCES config_fuzzer.cc DEPENDS fuzz_files common_server SPEED cold)
+tinykv_library(fuzz_config SOURCES config_fuzzer.cc DEPENDS fuzz_files fuzz_inputs common_server SPEED cold)
 tinykv_library(fuzz_raft SOURCES raft_fuzzer.cc DEPENDS fuzz_inputs stage2_raft_wire stage3_raft SPEED cold)
 tinykv_library(fuzz_requests
   SOURCES client_handlers.cc requests_fuzzer.cc txn_oracle.cc
@@ -27,7 +31,7 @@ set(libraries fuzz_batches fuzz_config fuzz_engine fuzz_raft fuzz_requests fuzz_
 tinykv_test(fuzz_corpus_test SOURCES corpus_test.cc DEPENDS child_process ${libraries} LABELS fuzz)
 tinykv_test(fuzz_requests_test SOURCES requests_test.cc DEPENDS fuzz_requests LABELS fuzz)
 
-tinykv_library(fuzz_mutator SOURCES mutator.cc DEPENDS common_base tinykv_proto)
+tinykv_library(fuzz_mutator SOURCES mutator.cc DEPENDS common_base tinykv_protobuf)
 set_target_properties(fuzz_mutator PROPERTIES EXCLUDE_FROM_ALL ON)
 if(TINYKV_FUZZ)
   # The mutator runs for each input, and is not the code under test.

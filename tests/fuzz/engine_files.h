@@ -6,7 +6,7 @@
 #include <string>
 
 #include "common/env/file_system.h"
-#include "proto/fuzz_inputs.pb.h"
+#include "proto/engine_inputs.pb.h"
 
 namespace tinykv::fuzz {
 

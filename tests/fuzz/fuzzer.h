@@ -1,5 +1,5 @@
-// A fuzzer passes one input to a part of TinyKV. The input is a message of fuzz_inputs.proto. If
-// the input reveals a bug, the process ends: a check fails, or a sanitizer reports an error.
+// A fuzzer passes one input to a part of TinyKV. The input is a message of a .proto file in this
+// folder. If it reveals a bug, the process ends: a check fails, or a sanitizer reports an error.
 //
 // libFuzzer calls the fuzzers with new inputs (main.cc), and corpus_test.cc calls them with the
 // inputs in corpus/.
