@@ -11,13 +11,11 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from tinykv import build
-from tinykv.cluster.dev import PROGRAM
+from database.dev.command import PROGRAM
+from tests.clients import own_client
+from tinykv import build, install
 from tinykv.console import Failure
 from tinykv.workspace import Workspace
-
-from tinykv import install
-from tests.clients import own_client
 
 Call = Callable[..., dict[str, Any]]  # Takes the name of a method, and the fields of its request.
 LOGICAL_BITS = 18

@@ -24,17 +24,22 @@ class CliTest(ScratchTest):
         for words in ([], ["-h"], ["--help"], ["help"]):
             code, out, _ = self.tinykv(*words)
             self.assertEqual(code, 0)
-            for group in cli.commands(here()).values():
-                for command in group:
-                    self.assertRegex(out, rf"(?m)^  {command} ")
+            for command in cli.commands(here()):
+                self.assertRegex(out, rf"(?m)^  {command} ")
             self.assertIn("./tinykv up", out)
 
+    def test_the_help_has_a_group_for_each_kind_of_reader(self) -> None:
+        groups = cli.help_text(here()).split("\n\n")[2:-1]
+        readers = dict(students="grade", users="dev", instructors="exam", contributors="fuzz")
+        for group, (reader, command) in zip(groups, readers.items(), strict=True):
+            self.assertIn(f"For {reader}: ", group)
+            self.assertIn(f"\n  {command} ", group)
+
     def test_every_command_has_help(self) -> None:
-        for group in cli.commands(here()).values():
-            for command in group:
-                code, out, _ = self.tinykv(command, "-h")
-                self.assertEqual(code, 0)
-                self.assertIn(f"usage: ./tinykv {command}", out)
+        for command in cli.commands(here()):
+            code, out, _ = self.tinykv(command, "-h")
+            self.assertEqual(code, 0)
+            self.assertIn(f"usage: ./tinykv {command}", out)
 
     def test_a_typo_gets_one_line_with_a_suggestion(self) -> None:
         self.assert_usage_error(["stauts"], "unknown command 'stauts'; did you mean 'status'?")

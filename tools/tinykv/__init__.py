@@ -1,9 +1,9 @@
-"""Contains the code of ./tinykv that hand-outs have. The other commands are in teaching.
+"""Contains the code of ./tinykv that hand-outs have. Other folders have more commands.
 
-cli.py names the module of each command. Most commands have a module or a package of their own
-name, in which command.py has the flags. These are the exceptions:
+commands.py names the module of each command. Most commands have a module or a package of their
+own name, in which command.py has the flags. These are the exceptions:
 
-up, status, down, dev        cluster/
+up, status, down             cluster/
 kit, autograde, submit       classroom/
 debug                        grade/debug.py
 check-history                history.py

@@ -1,6 +1,7 @@
 """Finds the command that the user has typed, and lists all commands.
 
-The flags of a command are next to its code: see `module` in COMMANDS.
+Each top-level folder lists its commands in its commands.py. The flags of a command are next to its
+code.
 """
 
 from __future__ import annotations
@@ -11,11 +12,11 @@ import re
 import signal
 import sys
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
-from pathlib import Path
 from typing import NoReturn
 
+from . import commands as of_course
 from . import machine
+from .command_list import Command, Group
 from .console import BOLD, Failure, UsageError, colour, did_you_mean, report, say, warn
 from .flags import Parser
 from .git import git
@@ -23,127 +24,9 @@ from .workspace import HANDOUT, Workspace, here
 
 INTERRUPTED = 130  # Shells report this status for a program that Ctrl-C has ended.
 
-
-@dataclass(frozen=True)
-class Command:
-    """One command of ./tinykv.
-
-    `module` is the full name of a module. It defines `command(workspace, parser, words)`, which
-    adds its flags to the parser, parses the words, runs the command, and returns the exit status.
-
-    Some commands can do more in a checkout than in a hand-out. There, the module `in_checkout` runs
-    instead, and builds on `module`.
-    """
-
-    module: str
-    summary: str
-    in_checkout: str = ""
-
-
-# The commands by group, in the order of the help.
-COMMANDS = {
-    "Run a server": {
-        "up": Command(
-            "tinykv.cluster.up", "build and start a server or a cluster; print its addresses"
-        ),
-        "status": Command(
-            "tinykv.cluster.status", "show which servers run and whether they are healthy"
-        ),
-        "down": Command("tinykv.cluster.down", "stop the servers; their data is kept"),
-        "package": Command(
-            "tools.packaging.package.debs", "make Debian packages and an archive of the programs"
-        ),
-        "configure": Command("tools.packaging.configure.command", "write the files for several machines"),
-        "dev": Command(
-            "tinykv.cluster.dev", "run a whole cluster in one process and in memory, for tests"
-        ),
-    },
-    "Work on the project": {
-        "build": Command(
-            "tinykv.build", "compile a preset: release (default), debug, asan or tsan"
-        ),
-        "grade": Command(
-            "tinykv.grade.command", "grade the tasks of the course, and explain each failure"
-        ),
-        "play": Command(
-            "tinykv.play.command",
-            "steer your Raft code in a browser, message by message",
-            in_checkout="teaching.play_site.playground",
-        ),
-        "debug": Command("tinykv.grade.debug", "start gdb on the last failure of a grading"),
-        "restore": Command("tinykv.restore", "open one hole again, and keep a copy of your code"),
-        "checkoff": Command(
-            "tinykv.checkoff.command",
-            "plant a bug in a solution, to find on paper",
-            in_checkout="teaching.grade_class.checkoff",
-        ),
-        "cost": Command(
-            "tinykv.cost.command", "measure what a correct solution costs, and show its rung"
-        ),
-        "project": Command(
-            "tinykv.project.command", "run the tests and the planted bugs of a final project"
-        ),
-        "update": Command(
-            "tinykv.update", "merge a newer hand-out into your tree, and keep your work"
-        ),
-        "submit": Command("tinykv.classroom.submit", "pack your files into a zip file to hand in"),
-        "test": Command(
-            "tinykv.test", "build, run the tests and graders; ends with 'N passed, N failed'"
-        ),
-        "lint": Command(
-            "tests.lint.command",
-            "check the formatting, the house rules and clang-tidy",
-            in_checkout="tests.lint.new_files",
-        ),
-        "bench": Command("benchmarks.command", "measure TinyKV next to a baseline"),
-        "soak": Command(
-            "tinykv.soak.command",
-            "inject faults into a loaded cluster, and check every answer",
-            in_checkout="tests.large_soak.command",
-        ),
-        "clients": Command(
-            "tests.clients.command", "test a cluster with client libraries, under faults"
-        ),
-        "check-history": Command(
-            "tinykv.history", "check what clients have seen with adya and Porcupine"
-        ),
-        "fuzz": Command("tests.fuzz.command", "search for invalid inputs that crash TinyKV"),
-        "check-manual": Command(
-            "tests.manual.command", "run the commands of the manual on clean systems"
-        ),
-    },
-    "Prepare the machine": {
-        "setup": Command(
-            "tinykv.setup", "install missing packages (the other commands do this too)"
-        ),
-    },
-    "Take or teach the course": {
-        "start": Command(
-            "teaching.handout.start", "create a folder with the exercises, ready to work in"
-        ),
-        "solution": Command("teaching.handout.show_solution", "print our solution of one hole"),
-        "handout": Command(
-            "teaching.handout.command", "generate the tree that students get, or check it"
-        ),
-        "grade-class": Command("teaching.grade_class.command", "grade all submissions of a class"),
-        "sandbox": Command("teaching.sandboxed", "run a command on a student's tree, in a sandbox"),
-        "exam": Command("teaching.exam.command", "write a midterm or a final exam, with its key"),
-        "book": Command("teaching.book.command", "build the book as a site that needs no network"),
-        "mutants": Command("teaching.mutants.command", "test the graders with planted bugs"),
-    },
-    "Grade in CI": {
-        "kit": Command("tinykv.classroom.kit", "compile the given code once, for autograde"),
-        "autograde": Command(
-            "tinykv.classroom.autograde", "grade a student's tree with these graders"
-        ),
-    },
-}
-
-# These commands are missing in a hand-out, and so are those whose module it lacks.
-REFERENCE_ONLY = {
-    *("book", "exam", "fuzz", "grade-class", "handout", "mutants", "sandbox", "solution", "start")
-}
-HANDOUT_ONLY = {"autograde", "kit", "restore", "submit", "update"}
+# A checkout has the commands of these packages, too. One of them may replace a command of the
+# course with a version that can do more.
+ABOVE_THE_COURSE = ("database", "tools.packaging", "teaching", "tests", "benchmarks")
 
 
 def main(words: Sequence[str]) -> int:
@@ -190,8 +73,7 @@ def dispatch(workspace: Workspace, words: list[str]) -> int:
     if words[0] == "--version":
         say(f"tinykv {version(workspace)}")
         return 0
-    known = {name: found for group in commands(workspace).values() for name, found in group.items()}
-    return run(workspace, "./tinykv", known, words)
+    return run(workspace, "./tinykv", commands(workspace), words)
 
 
 def run(workspace: Workspace, script: str, known: Mapping[str, Command], words: list[str]) -> int:
@@ -203,9 +85,7 @@ def run(workspace: Workspace, script: str, known: Mapping[str, Command], words: 
     command = known[name]
     summary = command.summary
     parser = Parser(prog=f"{script} {name}", description=f"{summary[0].upper()}{summary[1:]}.")
-    can_do_more = command.in_checkout and not workspace.is_handout
-    module = command.in_checkout if can_do_more else command.module
-    return importlib.import_module(module).command(workspace, parser, rest)
+    return command.load()(workspace, parser, rest)
 
 
 def version(workspace: Workspace) -> str:
@@ -221,17 +101,18 @@ def version(workspace: Workspace) -> str:
     return f"{number}\ncommit {commit[0][:7]}" if commit else number
 
 
-def commands(workspace: Workspace) -> dict[str, dict[str, Command]]:
-    """Returns the commands of a checkout by group. A hand-out has fewer."""
-    hidden = set(REFERENCE_ONLY if workspace.is_handout else HANDOUT_ONLY)
-    for group in COMMANDS.values():
-        files = {name: f"{one.module.replace('.', '/')}.py" for name, one in group.items()}
-        hidden |= {name for name in group if not any((Path(__file__).parents[n] / files[name]).exists() for n in (1, 2))}
-    shown = {
-        title: {name: command for name, command in group.items() if name not in hidden}
-        for title, group in COMMANDS.items()
-    }
-    return {title: group for title, group in shown.items() if group}
+def commands(workspace: Workspace) -> dict[str, Command]:
+    """Returns the commands of a checkout or a hand-out by name."""
+    code = here()  # Tests pass workspaces that have no code.
+    known = dict(of_course.COMMANDS)
+    if (code.tools / "tinykv/soak/command.py").exists():
+        known |= of_course.OF_LAST_STAGE
+    if workspace.is_handout:
+        return known | of_course.OF_HANDOUT
+    for package in ABOVE_THE_COURSE:
+        if code.root.joinpath(*package.split("."), "commands.py").exists():
+            known |= importlib.import_module(f"{package}.commands").COMMANDS
+    return known
 
 
 def first_command(workspace: Workspace) -> str:
@@ -257,11 +138,14 @@ def help_text(workspace: Workspace) -> str:
         "",
         "usage: ./tinykv COMMAND [FLAGS]",
     ]
-    for title, group in commands(workspace).items():
-        lines += ["", colour(title, BOLD)]
-        lines += [f"  {name:<13} {command.summary}" for name, command in group.items()]
+    known = commands(workspace)
+    for group in Group:
+        if names := [name for name in known if known[name].group is group]:
+            lines += ["", colour(group.value, BOLD)]
+            lines += [f"  {name:<13} {known[name].summary}" for name in names]
     lines += [
         "",
+        *(["To take the course:    ./tinykv start DIR"] if "start" in known else []),
         f"To start:              {first_command(workspace)}",
         "Flags of a command:    ./tinykv COMMAND -h",
     ]

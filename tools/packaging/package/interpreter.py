@@ -45,7 +45,7 @@ for file in sys.argv[1:]:
 
 def add(tools: Path, root: Path) -> dict[Path, Path]:
     """Copies the files into the archive at `root`. Maps each copy of machine code to its source."""
-    commands = [command.module for command in launcher.COMMANDS.values()]
+    commands = [command.load().__module__ for command in launcher.COMMANDS.values()]
     # Each connection needs the codec idna.
     modules = [launcher.__name__, *commands, "encodings.idna"]
     python: list[str | Path] = [PYTHON, "-I", "-S", "-B", "-c"]

@@ -6,17 +6,22 @@ read-only, and a newer one finds the same data.
 
 import os
 import sys
+from dataclasses import replace
 from pathlib import Path
 
-from tinykv import cli
+from tinykv import cli, commands
 from tinykv.cluster import installed, last_flags, state
 from tinykv.console import Failure, say, warn
 from tinykv.process import output_of
 from tinykv.workspace import Workspace, shown
 
+from .. import commands as of_packaging
+
 COMMANDS = {
-    "up": cli.Command("tinykv.cluster.up", "start a cluster, or restart its dead servers"),
-    **{name: cli.COMMANDS["Run a server"][name] for name in ("status", "down", "configure")},
+    "up": replace(commands.COMMANDS["up"], summary="start a cluster, or restart its dead servers"),
+    "status": commands.COMMANDS["status"],
+    "down": commands.COMMANDS["down"],
+    "configure": of_packaging.COMMANDS["configure"],
 }
 
 

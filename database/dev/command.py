@@ -7,9 +7,9 @@ import os
 import sys
 from collections.abc import Sequence
 
-from .. import build
-from ..flags import Parser
-from ..workspace import Workspace
+from tinykv import build
+from tinykv.flags import Parser
+from tinykv.workspace import Workspace
 
 PROGRAM = "tinykv-dev"
 
