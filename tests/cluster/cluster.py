@@ -138,8 +138,6 @@ class ClusterTest(ScratchTest):
         for member in self.cluster.add_schedulers(schedulers, *flags):
             member.start()
         self.scheduler = self.schedulers[0]
-        if self.cluster.programs != BIN:  # Older stores do not wait for the scheduler.
-            self.insist("--address", self.scheduler.address, "tso")
 
     def add_store(self, *flags, stage=4):
         store = self.cluster.add_store(*flags, stage=stage)

@@ -1,10 +1,11 @@
 """Follows docs/operate/upgrading.md.
 
-$TINYKV_OLD_PROGRAMS may name a folder with programs of release 0.2 (30b629e).
+$TINYKV_OLD_PROGRAMS may name a folder with programs of release 1.2.0 (38c547d4).
 """
 
 import itertools
 import os
+import re
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -90,32 +91,34 @@ class UpgradeTest(ClusterTest):
         self.insist("doctor")
 
     @unittest.skipUnless(OLD, "needs $TINYKV_OLD_PROGRAMS")
-    def test_a_cluster_of_30b629e_is_upgraded_under_load(self):
+    def test_a_cluster_of_the_last_release_is_upgraded_and_goes_back_under_load(self):
         self.cluster.programs = old = Path(OLD)
         self.begin(schedulers=3)
+        self.wait_for_highest_level()
         is_over = threading.Event()
         self.addCleanup(is_over.set)
         pool = ThreadPoolExecutor()
         writers = [pool.submit(self.write, *one, is_over) for one in ((old, "o"), (BIN, "n"))]
-        *first, last = [*self.schedulers, *self.stores]
-        for number, server in enumerate(first, 1):
+        for number, server in enumerate([*self.schedulers, *self.stores], 1):
             self.replace(server, BIN)
             self.split(str(number))
-        self.wait_for_note(f"waits for store {last.id()}\n")
-        self.assertEqual(self.formats(), {"format 1"})
-        for programs in (old, BIN):  # There is a way back.
-            self.replace(self.stores[0], programs)
-        self.replace(last, BIN)
-        self.wait_for_highest_level()
+        for server in self.schedulers:
+            self.replace(server, old)
+        self.replace(self.stores[0], BIN)  # A new store also starts under the old schedulers.
+        for server in self.stores:
+            self.replace(server, old)
         is_over.set()
         written = sorted(line for writer in writers for line in writer.result())
         self.assertEqual(self.insist("dump").splitlines(), [*written, "a\t1"])
 
-        late = self.add_store()
-        self.wait_until(lambda: "does not support; upgrade its program" in late.log())
-        for server in (last, self.scheduler):
-            server.kill()
-            server.program = old / server.program.name
-            server.start()
-            self.assertEqual(server.process.wait(60), 1)
-            self.assertIn("has format 4", server.log())
+    @unittest.skipUnless(OLD, "needs $TINYKV_OLD_PROGRAMS")
+    def test_a_scheduler_of_the_last_release_sees_the_health_of_a_new_store(self):
+        self.cluster.programs = Path(OLD)
+        self.begin_scheduler()
+        self.cluster.programs = BIN
+        for _ in range(3):
+            self.add_store()
+        self.insist("doctor")
+        self.stores[2].fault("sync", 60_000)
+        # This line comes from the check-ins, of which the old scheduler reads only some fields.
+        self.wait_until(lambda: re.search("has a problem.*slow_disk", self.scheduler.log()))

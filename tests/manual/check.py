@@ -12,7 +12,7 @@ from tinykv.workspace import Workspace
 
 from .pages import Block, Command
 
-OLD_RELEASE = "ea0b741b"  # The upgrade begins with the packages of this commit.
+OLD_RELEASE = "38c547d4"  # The upgrade begins with the packages of this commit, release 1.2.0.
 
 
 class Skipped(Failure):

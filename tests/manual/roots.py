@@ -275,14 +275,14 @@ def newcomer(
 ) -> Terminal:
     """Returns the terminal of a user with a password, in a clone whose path has a space.
 
-    The user has installed the toolchain, unless `is_bare`. An old `commit` takes Debian's.
+    The user has installed the toolchain, unless `is_bare`.
     """
     root = Root(check, ("bzip2", "curl", "git", "sudo"), "localhost", release)
     root.add_user()
     root.clone(CHECKOUT, commit)
     root.run(f"chown -R {USER}: /home/{USER} /srv")
     terminal = Terminal(root, USER, CHECKOUT, is_attended=True)
-    if not commit and not is_bare:
+    if not is_bare:
         root.lend_micromamba()
         terminal.follow(TOOLCHAIN)
     return terminal
@@ -292,8 +292,6 @@ def packages_of(check: Check, commit: str = "") -> Path:
     """Returns a folder with packages for Debian 12. Builds them, unless the user has given some."""
     if commit not in check.packages:
         builder = newcomer(check, commit, release=12)
-        if commit:  # The ./tinykv of the old release cannot ask for a password.
-            builder.root.waive_password()
         builder.follow(PACKAGE)
         built = builder.root.file(f"{CHECKOUT}/build/packages")
         check.packages[commit] = built.rename(check.scratch / f"packages-{commit}")

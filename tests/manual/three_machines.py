@@ -92,17 +92,15 @@ class Site:
             root.wait_for(f"{curl} | grep {status}")
         self.check.note(f"ok: {page} of both servers of {root.name} gives {status}")
 
-    def cut_each(self, has_probes: bool = True) -> None:
+    def cut_each(self) -> None:
         """Cuts off one machine after the other, so that each leader is hit."""
         for name, root in self.hosts.items():
             ip(self.admin.root, f"link set to{root.pid} nomaster")
             self.expect_writes(f"while {name} is cut off")
-            if has_probes:
-                self.expect_probe(root, "/readyz", 503)
-                self.expect_probe(root, "/livez", 200)
+            self.expect_probe(root, "/readyz", 503)
+            self.expect_probe(root, "/livez", 200)
             ip(self.admin.root, f"link set to{root.pid} master br0")
-            if has_probes:
-                self.expect_probe(root, "/readyz", 200)
+            self.expect_probe(root, "/readyz", 200)
             self.expect_health(f"after {name} has returned")
 
     def expect_no_loss(self) -> None:
@@ -147,18 +145,12 @@ def machines(check: Check) -> None:
 
 
 def upgrade(check: Check) -> None:
-    """Upgrades a cluster of an old release. It has IP addresses, and another folder for data."""
+    """Upgrades a cluster of the last release. It has IP addresses, and another folder for data."""
     site = Site(check, [packages_of(check, OLD_RELEASE), packages_of(check)])
     for root in site.hosts.values():
         root.run("mkdir -p /srv/disk/lost+found")
     site.admin.follow(CONFIGURE, {"--dir": "--data /srv/disk --dir", **ADDRESSES})
-    # The schedulers of the old release know neither of these settings.
-    edits = "s/^bootstrap = true/new = true/; /^address =/d"
-    site.admin.run(f"sed -i '{edits}' ~/my-cluster/hosts/*/scheduler.toml")
     site.start(ADDRESSES)
-    for root in site.hosts.values():
-        root.run("sed -i 's/^new = true/new = false/' /etc/tinykv/scheduler.toml")
-    site.cut_each(has_probes=False)
     roll(site)
     site.cut_each()
     late = site.hosts["db3"]
