@@ -32,6 +32,7 @@ tinykv_library(stage4_txn
     txn/extras/one_phase.cc
     txn/extras/pending_commits.cc
     txn/prewrite.cc
+    txn/extras/prewrite_steps.cc
     txn/extras/prewriter.cc
     txn/extras/resolve_storage.cc
     txn/extras/read_view.cc

@@ -2,10 +2,9 @@
 // has one job, and passes reads and writes on to the next.
 //
 //   In TxnHandlers (txn/extras/):
-//     1. CommandStorage    wakes the requests that wait for a lock. Only commands pass it. For a
-//                          prewrite it is a OnePhaseStorage, which may write versions at once.
-//                          For KvResolveLock it is a ResolveStorage. The prewrite of an async
-//                          commit also passes an AsyncPrewrite, which makes its locks async.
+//     1. CommandStorage    wakes the requests that wait for a lock. Only commands pass it. For
+//                          KvResolveLock it is a ResolveStorage. Prewrites and commits have steps
+//                          of their own before it (prewrite_steps.cc, step_runner.h).
 //     2. CollectedStorage  knows the safe point, below which versions may be gone.
 //     3. LeaderWrites      knows which versions the leader has written in its term.
 //   In MakeStorageChain():

@@ -11,9 +11,8 @@
 #include "common/storage/region_error.h"
 #include "stage4-txn/mvcc/mvcc_scanner.h"
 #include "stage4-txn/txn/extras/heart_beat.h"
-#include "stage4-txn/txn/extras/prewriter.h"
 #include "stage4-txn/txn/extras/read_view.h"
-#include "stage4-txn/txn/extras/second_phase.h"
+#include "stage4-txn/txn/extras/step_runner.h"
 #include "stage4-txn/txn/extras/write_edits.h"
 #include "stage4-txn/txn/get.h"
 #include "stage4-txn/txn/key_errors.h"
@@ -22,20 +21,9 @@
 namespace tinykv::txn {
 namespace {
 
-// Returns the rules of TinyKV's protocol for a store with pessimistic locks.
-PrewriteRules LockingRulesOf(const kvrpcpb::PrewriteRequest& request) {
-  PrewriteRules rules = {.ends_if_lock_is_lost = true};
-  if (request.min_commit_ts() != 0) rules.txn_size = request.mutations_size();
-  for (int i = 0; i < request.mutations_size(); ++i) {
-    const uint64_t locked_at = request.mutations(i).for_update_ts();
-    if (locked_at == 0) continue;
-    rules.mutations.resize(request.mutations_size());
-    rules.mutations[i] = {.needs_lock = true, .for_update_ts = locked_at};
-  }
-  return rules;
-}
-
-bool HasMetPessimisticLock(const KeyRefusal& refusal) { return refusal.lock.is_pessimistic(); }
+// A scan waits for all pending keys in its range, even after its last pair. So the keys of a larger
+// commit request do not become pending.
+constexpr int kPendingKeysMax = 256;
 
 // Returns the first primary among the keys of `request` whose lock forbids the commit. A
 // transaction that has changed its primary may have several. An async lock counts like a primary.
@@ -138,126 +126,6 @@ asio::awaitable<absl::StatusOr<kvrpcpb::ScanResponse>> TxnHandlers::KvScan(
   co_return Scan(*reader, request);
 }
 
-asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> TxnHandlers::KvPrewrite(
-    const kvrpcpb::PrewriteRequest& request) {
-  PrewriteRules rules;
-  if (locks_ != nullptr) rules = LockingRulesOf(request);
-  TKV_CO_ASSIGN_OR_RETURN(DetailedPrewrite result, co_await KvPrewriteInDetail(request, rules));
-  if (locks_ != nullptr && std::ranges::any_of(result.refusals, HasMetPessimisticLock)) {
-    TKV_CO_RETURN_IF_ERROR(co_await locks_->UnlockDead(request.context(), result.refusals));
-    // A live owner will most likely commit the key, so waiting would end in a conflict, too.
-    rules.ends_at_pessimistic_lock = true;
-    TKV_CO_ASSIGN_OR_RETURN(result, co_await KvPrewriteInDetail(request, rules));
-  }
-  kvrpcpb::PrewriteResponse response;
-  response.set_commit_version(result.commit_timestamp);
-  response.set_min_commit_ts(result.min_commit_ts);
-  for (KeyRefusal& refusal : result.refusals) {
-    // With these rules, all other refusals are conflicts.
-    if (!refusal.error) refusal.error = ConflictError(refusal.key, request, refusal.version.commit);
-    if (locks_ != nullptr && refusal.version.is_only_lock) {
-      refusal.error->mutable_conflict()->set_is_only_locked(true);
-    }
-    *response.add_errors() = *std::move(refusal.error);
-  }
-  co_return response;
-}
-
-asio::awaitable<absl::Status> TxnHandlers::AdmitPrewriteRequest(
-    const kvrpcpb::PrewriteRequest& request, const PrewriteRules& rules) {
-  for (const auto& checked : rules.only_checked) TKV_CO_RETURN_IF_ERROR(CheckKey(checked.first));
-  for (const kvrpcpb::Mutation& mutation : request.mutations()) {
-    TKV_CO_RETURN_IF_ERROR(CheckMutation(mutation));
-  }
-  if (!request.mutations().empty()) {
-    // No status check would accept an invalid primary key, so the locks would stay forever.
-    TKV_CO_RETURN_IF_ERROR(Annotate(CheckKey(request.primary_lock()), "the primary"));
-  }
-  if (request.min_commit_ts() == kAfterAllCommits)
-    co_return InvalidArgument("min_commit_ts is too large");
-  TKV_CO_RETURN_IF_ERROR(co_await CheckTimestamp(request.context(), request.start_version()));
-  if (serializable_extension_ == nullptr || !serializable_extension_->HasReservations()) {
-    co_return absl::OkStatus();
-  }
-  std::vector<std::string> written;
-  for (const kvrpcpb::Mutation& mutation : request.mutations()) written.push_back(mutation.key());
-  // The answer must arrive before the client's attempt times out.
-  auto wait = serializable_extension_->AwaitReservations(
-      std::move(written), request.start_version(), std::chrono::milliseconds(500));
-  TKV_CO_ASSIGN_OR_RETURN(const uint64_t owner, co_await std::move(wait));
-  if (owner == 0) co_return absl::OkStatus();
-  co_return ServerIsBusy(Concat("transaction ", owner, " has reserved one of the keys"));
-}
-
-asio::awaitable<absl::StatusOr<DetailedPrewrite>> TxnHandlers::KvPrewriteInDetail(
-    const kvrpcpb::PrewriteRequest& request, const PrewriteRules& rules) {
-  TKV_CO_RETURN_IF_ERROR(co_await AdmitPrewriteRequest(request, rules));
-  const uint64_t minimum = request.min_commit_ts();
-  std::unique_ptr<AsyncPrewrite> async;
-  if (async_extension_ != nullptr && request.use_async_commit() && request.key_count() == 0) {
-    // A client without a fallback would never succeed in a store that is far from the scheduler.
-    const TimestampSource& source = rules.needs_async_commit ? new_timestamp_ : commit_timestamp_;
-    const AsyncExtension::PrewriteParts parts = {request, rules, commits_, source};
-    TKV_CO_ASSIGN_OR_RETURN(async, co_await async_extension_->BeginPrewrite(parts));
-  }
-  OnePhaseStorage storage(async ? *async : this->storage(), locks_.get(), commits_,
-                          commit_timestamp_, request);
-  storage.plan() = {.must_commit = rules.needs_one_phase,
-                    .commit_min = minimum,
-                    .commit_max = rules.max_commit_ts,
-                    .reads = request.has_reads() ? serializable_extension_ : nullptr};
-  if (locks_ != nullptr && (minimum != 0 || rules.txn_size != 0)) {
-    const absl::Status may_tag = locks_->CheckLockFields();
-    // TiKV's Java client sends its start timestamp, but does not repeat a commit.
-    const uint64_t pushable = minimum > request.start_version() ? minimum : 0;
-    if (may_tag.ok()) storage.plan().tags = {.min_commit_ts = pushable, .txn_size = rules.txn_size};
-  }
-  Prewriter prewriter(request, rules, locks_.get(), storage);
-  kvrpcpb::Context leader;
-  bool is_unconfirmed = false;  // Without a write, nothing shows that the read was current.
-  const auto around = [&](const MvccReader& reader,
-                          CommandRunner::Decide decide) -> absl::StatusOr<WriteSet> {
-    TKV_RETURN_IF_ERROR(CheckLockAt(request.start_version()));
-    leader = storage.reader().context();
-    std::unique_ptr<StorageReader> recent;
-    if (prewrite_view_) recent = prewrite_view_(storage.reader(), leader, request.start_version());
-    TKV_ASSIGN_OR_RETURN(WriteSet optimistic, decide(recent ? MvccReader(*recent) : reader));
-    TKV_ASSIGN_OR_RETURN(WriteSet writes, prewriter.Complete(reader, std::move(optimistic)));
-    TKV_RETURN_IF_ERROR(storage.CheckEarlier(reader, writes));
-    if (async) TKV_RETURN_IF_ERROR(async->CheckEarlier(reader, writes));
-    TKV_ASSIGN_OR_RETURN(writes, KeepVersions(reader, std::move(writes)));
-    is_unconfirmed = has_timestamp_leases_ && writes.empty();
-    return writes;
-  };
-  CommandRunner runner(storage, latches_);
-  const kvrpcpb::Context tentative = ContextForReadAt(request.context(), kTentativeRead);
-  const Command command(runner, tentative, around, prewriter.OtherKeys());
-  kvrpcpb::PrewriteResponse response;
-  if (prewriter.has_optimistic_part()) {
-    TKV_CO_ASSIGN_OR_RETURN(response, co_await HandlePrewrite(prewriter.optimistic(), command));
-  } else {
-    const auto nothing = [](const MvccReader&) -> absl::StatusOr<WriteSet> { return WriteSet(); };
-    TKV_CO_RETURN_IF_ERROR(co_await command.Run(std::vector<std::string>(), nothing));
-  }
-  // A conflict needs no confirmation, because a later leader has the same record.
-  if (std::ranges::any_of(response.errors(), &kvrpcpb::KeyError::has_conflict))
-    is_unconfirmed = false;
-  if (is_unconfirmed) TKV_CO_RETURN_IF_ERROR((co_await collected_.Reader(leader)).status());
-  DetailedPrewrite result = prewriter.Finish(std::move(response));
-  if (!result.refusals.empty() && (result.refusals[0].reason == KeyRefusal::Reason::kLocked ||
-                                   result.refusals[0].reason == KeyRefusal::Reason::kConflict)) {
-    CountConflictAt(result.refusals[0].key);
-  }
-  if (storage.has_committed()) ++committed_transactions_;
-  uint64_t newest = async ? async->new_timestamp() : 0;
-  if (storage.has_committed()) newest = storage.commit_timestamp();
-  if (newest != 0 && prewrite_view_ != nullptr) leader_writes_.NoteNewTimestamp(leader, newest);
-  if (async && result.refusals.empty()) {
-    TKV_CO_ASSIGN_OR_RETURN(result.min_commit_ts, async->MinCommitTimestamp());
-  }
-  co_return result;
-}
-
 asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> TxnHandlers::KvCommitInDetail(
     const kvrpcpb::CommitRequest& request, std::string* primary) {
   TKV_CO_RETURN_IF_ERROR(CheckCommit(request.start_version(), request.commit_version()));
@@ -273,12 +141,11 @@ asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> TxnHandlers::KvCommitIn
     TKV_RETURN_IF_ERROR(SpareUnwrittenKeys(reader, writes));
     return writes;
   };
-  SecondPhaseStorage storage(collected_, locks_.get(), commits_, request);
-  CommandRunner runner(storage, latches_);
-  const bool readers_wait =
-      async_extension_ != nullptr && request.keys_size() <= SecondPhaseStorage::kPendingKeysMax;
+  const auto write = std::bind_front(&TxnHandlers::WriteCommit, this, std::cref(request));
+  StepRunner steps(collected_, latches_, write);
+  const bool readers_wait = async_extension_ != nullptr && request.keys_size() <= kPendingKeysMax;
   const kvrpcpb::Context context = ContextForReadAt(request.context(), request.commit_version());
-  const Command command(readers_wait ? runner : command_runner_, context, around);
+  const Command command(readers_wait ? steps.runner() : command_runner_, context, around);
   TKV_CO_ASSIGN_OR_RETURN(auto response, co_await HandleCommit(request, command));
   if (forbidding && !forbidding->lock.is_pessimistic()) {
     *response.mutable_error() = PassedByReaderError(forbidding->lock);
@@ -295,6 +162,18 @@ asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> TxnHandlers::KvCommitIn
   // The transaction may have been committed, but the record is gone.
   if (response.has_error()) TKV_CO_RETURN_IF_ERROR(CheckLockAt(request.start_version()));
   co_return response;
+}
+
+// A reader that meets a lock needs further requests, and often writes the same commit again. So the
+// keys are pending until the write is done, and readers wait in the store instead.
+asio::awaitable<absl::Status> TxnHandlers::WriteCommit(const kvrpcpb::CommitRequest& request,
+                                                       const kvrpcpb::Context& context,
+                                                       WriteSet writes) {
+  const PendingCommits::Entry pending =
+      commits_.Add({request.keys().begin(), request.keys().end()}, request.commit_version());
+  // The engine inserts several records of one column family faster than alternating ones.
+  std::ranges::stable_sort(writes.mutable_modifies(), {}, &Modify::column_family);
+  co_return co_await command_storage_.Write(context, std::move(writes));
 }
 
 asio::awaitable<absl::StatusOr<kvrpcpb::BatchRollbackResponse>> TxnHandlers::KvBatchRollback(

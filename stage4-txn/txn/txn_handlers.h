@@ -2,7 +2,7 @@
 // each field means. The graders and the servers use this class, for both protocols. Its methods
 // check a request, and run the function of an exercise with the features of the server around it.
 //
-// The product adds pessimistic locks with a LockExtension. These invariants hold for them:
+// The database adds pessimistic locks with a LockExtension. These invariants hold for them:
 //   1. A pessimistic lock never becomes a version. Removing one is always safe, because the
 //      prewrite of its key then fails if another transaction has used the key.
 //   2. A transaction may change its primary key until it prewrites. So the primary in a pessimistic
@@ -214,9 +214,23 @@ class TxnHandlers final {
   // Such a version was committed at the start timestamp, so it also makes a late prewrite fail.
   static absl::StatusOr<WriteSet> KeepVersions(const MvccReader& reader, WriteSet writes);
   absl::Status CheckMutation(const kvrpcpb::Mutation& mutation) const;
-  // Checks the fields of a prewrite, and waits until its keys are not reserved.
-  asio::awaitable<absl::Status> AdmitPrewriteRequest(const kvrpcpb::PrewriteRequest& request,
-                                                     const PrewriteRules& rules);
+  // Writes what HandleCommit() has decided. REQUIRES: the keys of `request` are latched.
+  asio::awaitable<absl::Status> WriteCommit(const kvrpcpb::CommitRequest& request,
+                                            const kvrpcpb::Context& context, WriteSet writes);
+
+  // These are the steps of a prewrite. extras/prewrite_steps.cc explains them.
+  struct PrewriteState;
+  asio::awaitable<absl::Status> AdmitPrewrite(const kvrpcpb::PrewriteRequest& request,
+                                              const PrewriteRules& rules);
+  asio::awaitable<absl::Status> PlanPrewrite(PrewriteState& state);
+  // `reader` reads from `stored`. `lock_keys` is the decision of HandlePrewrite().
+  absl::StatusOr<WriteSet> DecidePrewrite(PrewriteState& state, StorageReader& stored,
+                                          const MvccReader& reader,
+                                          CommandRunner::Decide lock_keys);
+  asio::awaitable<absl::Status> WritePrewrite(PrewriteState& state, kvrpcpb::Context context,
+                                              WriteSet writes);
+  asio::awaitable<absl::StatusOr<DetailedPrewrite>> AnswerPrewrite(
+      PrewriteState& state, kvrpcpb::PrewriteResponse response);
 
   std::atomic<uint64_t> conflicts_ = 0;
   std::atomic<uint64_t> committed_transactions_ = 0;

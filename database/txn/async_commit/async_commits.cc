@@ -127,7 +127,7 @@ TikvAnswer<lockpb::CheckSecondaryLocksResponse> AsyncCommits::CheckSecondaryLock
   co_return response;
 }
 
-TikvAnswer<std::unique_ptr<AsyncPrewrite>> AsyncCommits::BeginPrewrite(PrewriteParts parts) {
+TikvAnswer<std::unique_ptr<AsyncLocks>> AsyncCommits::BeginPrewrite(PrewriteParts parts) {
   // Nothing could be found out about an invalid key, so the locks would stay forever.
   for (const std::string& key : parts.request.secondaries()) {
     TKV_CO_RETURN_IF_ERROR(handlers_.CheckKey(key));
@@ -136,7 +136,7 @@ TikvAnswer<std::unique_ptr<AsyncPrewrite>> AsyncCommits::BeginPrewrite(PrewriteP
   if (allowed.ok()) allowed = parts_.check_format();
   if (!allowed.ok() && parts.rules.needs_async_commit) co_return allowed;
   // Another leader may have known the level already, and have left async locks for this request.
-  co_return NewAsyncPrewrite(handlers_.storage(), parts, allowed.ok(), prewrites_);
+  co_return NewAsyncLocks(parts, allowed.ok(), prewrites_);
 }
 
 asio::awaitable<absl::Status> AsyncCommits::CommitIfComplete(const kvrpcpb::Context& context,

@@ -55,7 +55,7 @@ class AsyncCommits final : public AsyncExtension {
   TikvAnswer<lockpb::CheckSecondaryLocksResponse> CheckSecondaryLocks(
       const lockpb::CheckSecondaryLocksRequest& request);
 
-  TikvAnswer<std::unique_ptr<AsyncPrewrite>> BeginPrewrite(PrewriteParts parts) override;
+  TikvAnswer<std::unique_ptr<AsyncLocks>> BeginPrewrite(PrewriteParts parts) override;
   asio::awaitable<absl::Status> CommitIfComplete(const kvrpcpb::Context& context,
                                                  const LockRecord& primary) override;
   TikvAnswer<uint64_t> GiveUp(const std::string& primary, uint64_t start) override {

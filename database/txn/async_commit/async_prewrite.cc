@@ -1,6 +1,7 @@
 #include "database/txn/async_commit/async_prewrite.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,24 +25,11 @@ absl::Status NoAsyncTimestamp() {
   return RegionErrorStatus(error);
 }
 
-class AsyncLockWriter final : public AsyncPrewrite {
+class AsyncLockMaker final : public AsyncLocks {
  public:
-  AsyncLockWriter(Storage& storage, const AsyncExtension::PrewriteParts& parts, bool is_allowed,
-                  std::atomic<uint64_t>& writes)
-      : storage_(storage), parts_(parts), is_allowed_(is_allowed), writes_(writes) {}
-
-  asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> Reader(
-      const kvrpcpb::Context& context) override {
-    return storage_.Reader(context);
-  }
-
-  asio::awaitable<absl::Status> Write(const kvrpcpb::Context& context, WriteSet writes) override {
-    // A prewrite that is refused may write rollback records.
-    if (std::ranges::none_of(writes.modifies(), PutsLock)) {
-      return storage_.Write(context, std::move(writes));
-    }
-    return WriteLocks(context, std::move(writes));
-  }
+  AsyncLockMaker(const AsyncExtension::PrewriteParts& parts, bool is_allowed,
+                 std::atomic<uint64_t>& writes)
+      : parts_(parts), is_allowed_(is_allowed), writes_(writes) {}
 
   absl::Status CheckEarlier(const MvccReader& reader, const WriteSet& locks) override {
     if (CountLockChanges(locks) == request_.mutations_size()) return absl::OkStatus();
@@ -59,6 +47,33 @@ class AsyncLockWriter final : public AsyncPrewrite {
     return absl::OkStatus();
   }
 
+  asio::awaitable<absl::StatusOr<uint64_t>> MakeAsync(
+      WriteSet& writes, std::optional<PendingCommits::Entry>& pending) override {
+    // A prewrite that is refused may write rollback records.
+    if (std::ranges::none_of(writes.modifies(), PutsLock)) co_return 0;
+    if (!is_allowed_) has_ordinary_lock_ = true;
+    if (has_ordinary_lock_) co_return 0;
+    std::vector<std::string> keys;
+    for (const kvrpcpb::Mutation& mutation : request_.mutations()) keys.push_back(mutation.key());
+    // A reader with a later timestamp arrives after this, and finds the keys here or their locks.
+    pending.emplace(parts_.commits.Add(std::move(keys), start_));
+    const absl::StatusOr<uint64_t> timestamp = co_await parts_.new_timestamp();
+    TKV_CO_ASSIGN_OR_RETURN(const uint64_t lowest, LowestCommit(writes));
+    if (!timestamp.ok() || *timestamp < lowest || *timestamp > parts_.rules.max_commit_ts) {
+      if (parts_.rules.needs_async_commit) co_return NoAsyncTimestamp();
+      has_ordinary_lock_ = true;
+      co_return 0;
+    }
+    pending->SetTimestamp(*timestamp);
+    TKV_CO_ASSIGN_OR_RETURN(writes, WithAsyncLocks(writes, *timestamp));
+    co_return *timestamp;
+  }
+
+  void NoteWritten(uint64_t timestamp) override {
+    minimum_ = std::max(minimum_, timestamp);
+    ++writes_;
+  }
+
   absl::StatusOr<uint64_t> MinCommitTimestamp() const override {
     if (commit_ != 0) return commit_;
     // A request that only checks keys leaves no ordinary lock, so it must not cause a fallback.
@@ -68,36 +83,7 @@ class AsyncLockWriter final : public AsyncPrewrite {
     return FailedPrecondition("transaction ", start_, " has locks without async commit");
   }
 
-  uint64_t new_timestamp() const override { return new_timestamp_; }
-
  private:
-  // `context` is a copy, because that of the caller is valid only until the first wait.
-  asio::awaitable<absl::Status> WriteLocks(kvrpcpb::Context context, WriteSet writes) {
-    if (!is_allowed_ || has_ordinary_lock_) {
-      has_ordinary_lock_ = true;
-      co_return co_await storage_.Write(context, std::move(writes));
-    }
-    std::vector<std::string> keys;
-    for (const kvrpcpb::Mutation& mutation : request_.mutations()) keys.push_back(mutation.key());
-    // A reader with a later timestamp arrives after this, and finds the keys here or their locks.
-    const PendingCommits::Entry pending = parts_.commits.Add(std::move(keys), start_);
-    const absl::StatusOr<uint64_t> timestamp = co_await parts_.new_timestamp();
-    TKV_CO_ASSIGN_OR_RETURN(const uint64_t lowest, LowestCommit(writes));
-    if (!timestamp.ok() || *timestamp < lowest || *timestamp > parts_.rules.max_commit_ts) {
-      if (parts_.rules.needs_async_commit) co_return NoAsyncTimestamp();
-      has_ordinary_lock_ = true;
-      co_return co_await storage_.Write(context, std::move(writes));
-    }
-    pending.SetTimestamp(*timestamp);
-    TKV_CO_ASSIGN_OR_RETURN(WriteSet async, WithAsyncLocks(writes, *timestamp));
-    writes = {};
-    TKV_CO_RETURN_IF_ERROR(co_await storage_.Write(context, std::move(async)));
-    minimum_ = std::max(minimum_, *timestamp);
-    new_timestamp_ = *timestamp;
-    ++writes_;
-    co_return absl::OkStatus();
-  }
-
   // Returns the lowest commit timestamp that the client and the readers of pessimistic locks allow.
   absl::StatusOr<uint64_t> LowestCommit(const WriteSet& writes) const {
     uint64_t lowest = std::max(start_ + 1, request_.min_commit_ts());
@@ -132,7 +118,6 @@ class AsyncLockWriter final : public AsyncPrewrite {
     return async;
   }
 
-  Storage& storage_;
   const AsyncExtension::PrewriteParts parts_;
   const kvrpcpb::PrewriteRequest& request_ = parts_.request;
   const uint64_t start_ = request_.start_version();
@@ -142,15 +127,13 @@ class AsyncLockWriter final : public AsyncPrewrite {
   bool has_ordinary_lock_ = false;
   uint64_t minimum_ = 0;  // the largest min_commit_ts at the keys of the request
   uint64_t commit_ = 0;   // if one of them is committed
-  uint64_t new_timestamp_ = 0;
 };
 
 }  // namespace
 
-std::unique_ptr<AsyncPrewrite> NewAsyncPrewrite(Storage& storage,
-                                                const AsyncExtension::PrewriteParts& parts,
-                                                bool is_allowed, std::atomic<uint64_t>& writes) {
-  return std::make_unique<AsyncLockWriter>(storage, parts, is_allowed, writes);
+std::unique_ptr<AsyncLocks> NewAsyncLocks(const AsyncExtension::PrewriteParts& parts,
+                                          bool is_allowed, std::atomic<uint64_t>& writes) {
+  return std::make_unique<AsyncLockMaker>(parts, is_allowed, writes);
 }
 
 }  // namespace tinykv::txn

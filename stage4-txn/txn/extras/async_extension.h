@@ -1,11 +1,12 @@
-// AsyncExtension is what TxnHandlers needs for async commit. Only the product implements it, and
-// database/txn/async_commit/async_commits.h has the invariants. Without one, no async lock exists.
+// AsyncExtension is what TxnHandlers needs for async commit. database/txn/async_commit/ implements
+// it, and async_commits.h there has the invariants. Without one, no async lock exists.
 //
 // Thread-safety: safe.
 #pragma once
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include <asio/awaitable.hpp>
@@ -19,18 +20,25 @@
 
 namespace tinykv::txn {
 
-// AsyncPrewrite is the storage of one prewrite. It makes the locks async, if that is possible.
+// AsyncLocks is the step of a prewrite that makes its locks async, if that is possible.
 //
 // Thread-safety: none.
-class AsyncPrewrite : public Storage {
+class AsyncLocks {
  public:
+  virtual ~AsyncLocks() = default;
+
   // Finds out what earlier copies of the request have left at the keys that `locks` lack.
   virtual absl::Status CheckEarlier(const MvccReader& reader, const WriteSet& locks) = 0;
+  // Gets a timestamp, makes the locks in `writes` async, and returns the timestamp. Returns 0 if
+  // `writes` stay as they are. The caller must keep `pending` until it has written them.
+  // REQUIRES: the keys are latched.
+  virtual asio::awaitable<absl::StatusOr<uint64_t>> MakeAsync(
+      WriteSet& writes, std::optional<PendingCommits::Entry>& pending) = 0;
+  // Learns that the locks with this timestamp are written.
+  virtual void NoteWritten(uint64_t timestamp) = 0;
   // Returns the min_commit_ts of the response. REQUIRES: the prewrite has succeeded at all keys.
   // Errors: kFailedPrecondition if it would be 0, and the client has no second phase.
   virtual absl::StatusOr<uint64_t> MinCommitTimestamp() const = 0;
-  // Returns the timestamp that this copy of the request has got for its locks, or else 0.
-  virtual uint64_t new_timestamp() const = 0;
 };
 
 class AsyncExtension {
@@ -46,7 +54,7 @@ class AsyncExtension {
   virtual ~AsyncExtension() = default;
 
   // Returns null if the request gets ordinary locks.
-  virtual asio::awaitable<absl::StatusOr<std::unique_ptr<AsyncPrewrite>>> BeginPrewrite(
+  virtual asio::awaitable<absl::StatusOr<std::unique_ptr<AsyncLocks>>> BeginPrewrite(
       PrewriteParts parts) = 0;
 
   // Commits the async lock `primary` if all its secondaries have async locks, too. Otherwise, makes

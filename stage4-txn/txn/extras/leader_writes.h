@@ -1,6 +1,6 @@
 // LeaderWrites is a storage that knows which write records a leader has written in its term. So a
-// change stream need not read its whole range, and the product saves the seeks of prewrites and the
-// searches of the garbage collection (database/txn/large_data/).
+// change stream need not read its whole range, and the database saves the seeks of prewrites and
+// the searches of the garbage collection (database/txn/large_data/).
 //
 // A region gets a timestamp `since` in each term. All its records above `since` have passed through
 // here before a reader could see them:

@@ -1,4 +1,4 @@
-// LockExtension is what TxnHandlers needs for pessimistic locks. Only the product implements it
+// LockExtension is what TxnHandlers needs for pessimistic locks. Only the database implements it
 // (database/txn/locks/). Without one, no such lock exists, and locks have no optional fields.
 //
 // Thread-safety: safe.

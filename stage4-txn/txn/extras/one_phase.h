@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,10 +19,9 @@
 #include "common/storage/storage.h"
 #include "proto/kvrpcpb.pb.h"
 #include "stage4-txn/mvcc/mvcc_reader.h"
-#include "stage4-txn/txn/extras/command_storage.h"
+#include "stage4-txn/txn/extras/committed.h"
 #include "stage4-txn/txn/extras/pending_commits.h"
 #include "stage4-txn/txn/extras/serializable_extension.h"
-#include "stage4-txn/txn/extras/write_edits.h"
 
 namespace tinykv::txn {
 
@@ -29,13 +29,11 @@ namespace tinykv::txn {
 // error, because readers wait meanwhile.
 using TimestampSource = std::function<asio::awaitable<absl::StatusOr<uint64_t>>()>;
 
-// OnePhaseStorage is the CommandStorage for one prewrite. If the prewrite has all keys of its
-// transaction, this storage writes committed versions instead of locks.
-//
-// If there is no timestamp, the locks are written, and the client continues with the second phase.
+// OnePhaseCommit is the step of a prewrite that turns its locks into committed versions. If there
+// is no timestamp, the locks stay, and the client continues with the second phase.
 //
 // Thread-safety: none.
-class OnePhaseStorage final : public CommandStorage {
+class OnePhaseCommit {
  public:
   // Plan may change until the write.
   struct Plan {
@@ -45,34 +43,33 @@ class OnePhaseStorage final : public CommandStorage {
     uint64_t commit_min = 0;
     uint64_t commit_max = kAfterAllCommits;
     std::vector<std::string> replaced_locks = {};  // the storage keys of pessimistic locks
-    LockTags tags = {};                            // for locks that are written
     SerializableExtension* reads = nullptr;  // checks the reads of the request, unless it is null
   };
 
-  // All arguments must outlive this object. `locks` and `new_timestamp` may be null.
-  OnePhaseStorage(Storage& storage, LockExtension* locks, PendingCommits& commits,
-                  const TimestampSource& new_timestamp, const kvrpcpb::PrewriteRequest& request)
-      : CommandStorage(storage, locks, &reader_),
-        commits_(commits),
-        new_timestamp_(new_timestamp),
-        request_(request) {}
+  // All references must outlive this object. `new_timestamp` may be null.
+  OnePhaseCommit(const kvrpcpb::PrewriteRequest& request, PendingCommits& commits,
+                 const TimestampSource& new_timestamp)
+      : commits_(commits), new_timestamp_(new_timestamp), request_(request) {}
 
   Plan& plan() { return plan_; }
-  // Returns the last reader. REQUIRES: it is open.
-  StorageReader& reader() { return *reader_; }
 
   // Finds out whether an earlier copy of the request has committed the keys. `locks` is what this
   // request wants to write. The result counts only if the prewrite has succeeded at all its keys.
   absl::Status CheckEarlier(const MvccReader& reader, const WriteSet& locks);
 
-  // Returns the commit timestamp of the transaction, or 0 if the keys are locked.
-  uint64_t commit_timestamp() const { return commit_timestamp_; }
-  // Returns whether this copy of the request has committed the transaction.
-  bool has_committed() const { return has_committed_; }
-  // Returns the conflict at a key that was read, if there is one. Nothing was written then.
-  const std::optional<kvrpcpb::KeyError>& read_conflict() const { return read_conflict_; }
+  // Returns whether `locks` are those of all keys of the transaction, and may become versions.
+  bool IsPossible(const WriteSet& locks) const;
+  // Gets a commit timestamp, replaces the locks in `writes` by versions, and returns the timestamp.
+  // Returns 0 if the locks stay. The caller must keep `pending` until it has written `writes`.
+  // REQUIRES: IsPossible(); the keys are latched.
+  asio::awaitable<absl::StatusOr<uint64_t>> ReplaceLocks(
+      const kvrpcpb::Context& context, WriteSet& writes,
+      std::optional<PendingCommits::Entry>& pending);
 
-  asio::awaitable<absl::Status> Write(const kvrpcpb::Context& context, WriteSet locks) override;
+  // Returns the timestamp at which an earlier copy of the request has committed, or 0.
+  uint64_t earlier_commit() const { return earlier_commit_; }
+  // Returns the conflict at a key that was read, if there is one. Nothing may be written then.
+  const std::optional<kvrpcpb::KeyError>& read_conflict() const { return read_conflict_; }
 
  private:
   uint32_t key_count() const {
@@ -83,9 +80,7 @@ class OnePhaseStorage final : public CommandStorage {
   const TimestampSource& new_timestamp_;
   const kvrpcpb::PrewriteRequest& request_;
   Plan plan_;
-  StorageReader* reader_ = nullptr;  // null before the first reader
-  uint64_t commit_timestamp_ = 0;
-  bool has_committed_ = false;
+  uint64_t earlier_commit_ = 0;
   std::optional<kvrpcpb::KeyError> read_conflict_;
 };
 

@@ -1,8 +1,8 @@
 // PendingCommits knows which keys are being committed in one phase at the moment (one_phase.h).
 //
 // These keys have no locks, and their commit timestamp may be older than that of a new reader. So
-// each reader first waits for the commits of its keys, and then opens its StorageReader. The
-// product also adds keys whose locks are being committed (second_phase.h).
+// each reader first waits for the commits of its keys, and then opens its StorageReader. A store
+// with async commit also adds keys whose locks are being committed (TxnHandlers::WriteCommit()).
 //
 // Thread-safety: safe.
 #pragma once

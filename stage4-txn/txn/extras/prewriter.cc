@@ -13,8 +13,8 @@
 namespace tinykv::txn {
 
 Prewriter::Prewriter(const kvrpcpb::PrewriteRequest& request, const PrewriteRules& rules,
-                     LockExtension* locks, OnePhaseStorage& storage)
-    : request_(request), rules_(rules), locks_(locks), storage_(storage) {
+                     LockExtension* locks, OnePhaseCommit::Plan& plan)
+    : request_(request), rules_(rules), locks_(locks), plan_(plan) {
   if (std::ranges::all_of(rules.mutations, &KeyRule::is_optimistic)) return;
   part_.emplace();
   if (std::ranges::none_of(rules.mutations, &KeyRule::is_optimistic)) return;
@@ -36,7 +36,9 @@ std::vector<std::string> Prewriter::OtherKeys() const {
   return keys;
 }
 
-absl::StatusOr<WriteSet> Prewriter::Complete(const MvccReader& reader, WriteSet writes) {
+absl::StatusOr<WriteSet> Prewriter::Complete(const MvccReader& reader, StorageReader& stored,
+                                             WriteSet writes) {
+  stored_ = &stored;
   const auto asks_more = [](const KeyRule& rule) { return rule.must_be_new || rule.exists; };
   // In the usual case, all keys have their new locks, and nothing is left to do.
   if (CountLockChanges(writes) == request_.mutations_size() && rules_.only_checked.empty() &&
@@ -63,37 +65,31 @@ absl::StatusOr<WriteSet> Prewriter::Complete(const MvccReader& reader, WriteSet 
   }
   checked_refusals_ = refusals_.size() - of_mutations;
   if (!refusals_.empty() || (writes.empty() && has_unlocked_key_)) {
-    storage_.plan().may_commit = false;
+    plan_.may_commit = false;
     return std::move(rollbacks_).Take();
   }
   AppendWrites(std::move(pessimistic_).Take(), writes);
   return writes;
 }
 
-DetailedPrewrite Prewriter::Finish(kvrpcpb::PrewriteResponse response) {
-  if (const std::optional<kvrpcpb::KeyError>& error = storage_.read_conflict()) {
-    return {.refusals = {KeyRefusal{.key = error->conflict().key(), .error = error}}};
-  }
-  if (response.errors().empty() && refusals_.empty()) {
-    return {.commit_timestamp = storage_.commit_timestamp()};
-  }
+std::vector<KeyRefusal> Prewriter::Refusals(kvrpcpb::PrewriteResponse response) {
+  if (response.errors().empty() && refusals_.empty()) return {};
   std::vector<KeyRefusal> reported;
   for (auto& error : *response.mutable_errors()) reported.push_back(Explain(std::move(error)));
   // Merge the two lists by their keys. A conflict or a lock hides whether its key exists.
-  DetailedPrewrite result;
+  std::vector<KeyRefusal> result;
   auto next = reported.begin();
   const std::span<KeyRefusal> all_own(refusals_);
   for (KeyRefusal& own : all_own.first(all_own.size() - checked_refusals_)) {
     for (; next != reported.end() && next->key < own.key; ++next) {
-      result.refusals.push_back(std::move(*next));
+      result.push_back(std::move(*next));
     }
-    if (own.error || !obstacles_[own.key].is_reported) result.refusals.push_back(std::move(own));
+    if (own.error || !obstacles_[own.key].is_reported) result.push_back(std::move(own));
   }
-  for (; next != reported.end(); ++next) result.refusals.push_back(std::move(*next));
+  for (; next != reported.end(); ++next) result.push_back(std::move(*next));
   // The keys that are only checked come last, and count only if some key could have been locked.
-  if (result.refusals.empty() || result.refusals.size() < LastMutations().size()) {
-    for (KeyRefusal& own : all_own.last(checked_refusals_))
-      result.refusals.push_back(std::move(own));
+  if (result.empty() || result.size() < LastMutations().size()) {
+    for (KeyRefusal& own : all_own.last(checked_refusals_)) result.push_back(std::move(own));
   }
   return result;
 }
@@ -170,10 +166,9 @@ absl::StatusOr<bool> Prewriter::AskExtension(const MvccReader& reader,
   }
   if (outcome.refusal) refusals_.push_back(*std::move(outcome.refusal));
   if (outcome.is_accepted && key.lock && key.mutation != nullptr) {
-    OnePhaseStorage::Plan& plan = storage_.plan();
-    plan.commit_min =
-        std::max({plan.commit_min, key.lock->min_commit_ts, key.lock->for_update_ts + 1});
-    plan.replaced_locks.push_back(EncodeBytes(key.name));
+    plan_.commit_min =
+        std::max({plan_.commit_min, key.lock->min_commit_ts, key.lock->for_update_ts + 1});
+    plan_.replaced_locks.push_back(EncodeBytes(key.name));
   }
   return outcome.is_accepted;
 }
@@ -182,8 +177,7 @@ absl::Status Prewriter::CheckExistence(const std::string& key, const KeyRule& ru
                                        bool is_protected) {
   const bool asserts = rule.exists.has_value() && (rules_.asserts_always || !is_protected);
   if (!rule.must_be_new && !asserts) return absl::OkStatus();
-  TKV_ASSIGN_OR_RETURN(const CommitSummary last,
-                       ReadLastChange(storage_.reader(), key, kAfterAllCommits));
+  TKV_ASSIGN_OR_RETURN(const CommitSummary last, ReadLastChange(*stored_, key, kAfterAllCommits));
   using enum KeyRefusal::Reason;
   if (rule.must_be_new && last.exists) {
     refusals_.push_back({.reason = kExists, .key = key});

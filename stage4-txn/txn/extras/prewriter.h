@@ -24,8 +24,9 @@ namespace tinykv::txn {
 class Prewriter {
  public:
   // All arguments must outlive the prewriter. `locks` may be null if all rules are optimistic.
+  // Complete() adds to `plan` what it finds at the keys.
   Prewriter(const kvrpcpb::PrewriteRequest& request, const PrewriteRules& rules,
-            LockExtension* locks, OnePhaseStorage& storage);
+            LockExtension* locks, OnePhaseCommit::Plan& plan);
 
   // Return the part of the request that is for HandlePrewrite(). A pessimistic one may have none.
   bool has_optimistic_part() const { return !part_ || !part_->mutations().empty(); }
@@ -34,11 +35,13 @@ class Prewriter {
   std::vector<std::string> OtherKeys() const;
 
   // Returns the writes of the whole request, given those of HandlePrewrite(). After a refusal, they
-  // are only the rollback records that the rules ask for. REQUIRES: the keys are latched.
-  absl::StatusOr<WriteSet> Complete(const MvccReader& reader, WriteSet writes);
+  // are only the rollback records that the rules ask for. `reader` reads from `stored`.
+  // REQUIRES: the keys are latched.
+  absl::StatusOr<WriteSet> Complete(const MvccReader& reader, StorageReader& stored,
+                                    WriteSet writes);
 
-  // Returns the result of the whole request, given the response of HandlePrewrite().
-  DetailedPrewrite Finish(kvrpcpb::PrewriteResponse response);
+  // Returns the refusals of the whole request, given the response of HandlePrewrite().
+  std::vector<KeyRefusal> Refusals(kvrpcpb::PrewriteResponse response);
 
  private:
   // Obstacle is the state of a key at which HandlePrewrite() may have failed.
@@ -67,7 +70,8 @@ class Prewriter {
   const PrewriteRules& rules_;
   const uint64_t start_ = request_.start_version();
   LockExtension* const locks_;
-  OnePhaseStorage& storage_;
+  OnePhaseCommit::Plan& plan_;
+  StorageReader* stored_ = nullptr;               // during Complete()
   std::optional<kvrpcpb::PrewriteRequest> part_;  // only if some rules are not optimistic
 
   bool has_unlocked_key_ = false;  // An optimistic key needs a lock, and has got none.

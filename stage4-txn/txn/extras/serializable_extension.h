@@ -1,4 +1,4 @@
-// SerializableExtension is what TxnHandlers needs for serializable transactions. Only the product
+// SerializableExtension is what TxnHandlers needs for serializable transactions. Only the database
 // implements it. Without one, their prewrites leave locks, and their commits fail.
 //
 // Thread-safety: safe.
