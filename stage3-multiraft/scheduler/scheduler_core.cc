@@ -175,13 +175,17 @@ std::optional<Order> SchedulerCore::Begin(const RegionReport& region, Duration n
     const auto unless_banned = [this](const std::optional<Operator>& wish) {
       return wish && stores_.IsBanned(stores_.Get(wish->leader)) ? std::nullopt : wish;
     };
-    std::optional<MergeAdvice> advice;
-    if (!plan && options_.merge_policy) advice = options_.merge_policy(*this, region, ids_, now);
-    if (!plan && options_.load_policy) {
-      if (auto for_load = options_.load_policy(*this, region, ids_, now)) advice = for_load;
+    std::optional<MergeAdvice> merge;
+    if (!plan && options_.merge_policy) merge = options_.merge_policy(*this, region, ids_, now);
+    std::optional<Placement> placement;
+    if (!plan && options_.load_policy) placement = options_.load_policy(*this, region, now);
+    if (placement) {
+      plan = unless_banned(placement->move);
+      if (!plan) return placement->split;
+    } else if (merge) {
+      plan = unless_banned(merge->move);
+      if (!plan) return merge->order;
     }
-    if (advice && !unless_banned(advice->move)) return advice->order;
-    if (advice) plan = advice->move;
     if (!plan) {
       plan = unless_banned(BalanceRegion(region, stores_));
       // The region would have to leave that store again.

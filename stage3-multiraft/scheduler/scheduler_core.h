@@ -37,6 +37,15 @@ struct MergeAdvice {
 using MergePolicy = std::function<std::optional<MergeAdvice>(
     const SchedulerCore&, const RegionReport&, IdRange&, Duration now)>;
 
+// A LoadPolicy splits and places busy regions. It sees the same reports. If it returns a placement,
+// the region is neither merged nor balanced. An empty placement keeps the region where it is.
+struct Placement {
+  std::optional<Operator> move = {};
+  std::optional<Order> split = {};
+};
+using LoadPolicy = std::function<std::optional<Placement>(const SchedulerCore&, const RegionReport&,
+                                                          Duration now)>;
+
 struct SchedulerOptions {
   size_t replicas = 3;  // the number of peers of each region
   StoreLimits stores = {};
@@ -49,8 +58,7 @@ struct SchedulerOptions {
   // If a store loses a leadership without an order, or because it is busy, balancing gives it none
   // for this time. The time doubles if this soon happens again. The graders use no ban.
   Duration leader_ban{0};
-  // This policy splits and places busy regions. Its advice overrules that of the merge policy.
-  MergePolicy load_policy = {};
+  LoadPolicy load_policy = {};
 };
 
 class SchedulerCore {

@@ -13,8 +13,8 @@
 namespace tinykv::placement {
 namespace {
 
-using scheduler::MergeAdvice;
 using scheduler::Operator;
+using scheduler::Placement;
 using scheduler::RegionId;
 using scheduler::RegionReport;
 using scheduler::SchedulerCore;
@@ -68,7 +68,7 @@ std::optional<Operator> StepTowards(const Stores& goal, const RegionReport& regi
   };
   const Stores present = StoresOf(region);
   for (const StoreId from : present | std::views::reverse) {
-    if (std::ranges::count(goal, from) > 0) continue;
+    if (std::ranges::contains(goal, from)) continue;
     for (const StoreId to : goal | std::views::reverse) {
       if (from == present.front() && !can_lead(to)) continue;
       if (scheduler::WouldBecomeFull(stores.Get(to), region)) continue;
@@ -76,7 +76,7 @@ std::optional<Operator> StepTowards(const Stores& goal, const RegionReport& regi
     }
   }
   const StoreId leader = goal.front();
-  if (leader == present.front() || std::ranges::count(present, leader) == 0 || !can_lead(leader))
+  if (leader == present.front() || !std::ranges::contains(present, leader) || !can_lead(leader))
     return std::nullopt;
   return scheduler::PlanTransfer(region, leader);
 }
@@ -101,18 +101,18 @@ bool NeedsRest(const SchedulerCore& core, const RegionReport& region, Duration n
 
 class LoadPlanner {
  public:
-  std::optional<MergeAdvice> operator()(const SchedulerCore& core, const RegionReport& region,
-                                        scheduler::IdRange& /*ids*/, Duration now) {
+  std::optional<Placement> operator()(const SchedulerCore& core, const RegionReport& region,
+                                      Duration now) {
     now_ = now;
     if (now_ >= next_look_) Look(core);
     const RegionId id = region.region().id();
-    if (ShouldSplit(region)) return MergeAdvice{.order = OrderSplit(region)};
+    if (ShouldSplit(region)) return Placement{.split = OrderSplit(region)};
     if (const auto goal = plan_.moves.find(id); goal != plan_.moves.end())
-      return MergeAdvice{.move = StepTowards(goal->second, region, core.stores())};
+      return Placement{.move = StepTowards(goal->second, region, core.stores())};
     // During a round, the other regions wait. They would take the few places for operators.
-    if (busy_.contains(id) || IsInRound()) return MergeAdvice{};
+    if (busy_.contains(id) || IsInRound()) return Placement{};
     // The move of an idle region relieves no store, and takes time from the clients.
-    if (LeaderWorkOf(region) < kBusyWorkMin && NeedsRest(core, region, now)) return MergeAdvice{};
+    if (LeaderWorkOf(region) < kBusyWorkMin && NeedsRest(core, region, now)) return Placement{};
     return std::nullopt;
   }
 
@@ -291,6 +291,6 @@ class LoadPlanner {
 
 }  // namespace
 
-scheduler::MergePolicy MakeLoadPolicy() { return LoadPlanner(); }
+scheduler::LoadPolicy MakeLoadPolicy() { return LoadPlanner(); }
 
 }  // namespace tinykv::placement

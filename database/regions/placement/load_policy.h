@@ -12,6 +12,6 @@ namespace tinykv::placement {
 
 // Returns the value for SchedulerOptions::load_policy. The policy does nothing while a store does
 // not report its processors, as those up to version 1.1 do.
-scheduler::MergePolicy MakeLoadPolicy();
+scheduler::LoadPolicy MakeLoadPolicy();
 
 }  // namespace tinykv::placement
