@@ -9,7 +9,7 @@
 namespace tinykv::control {
 namespace {
 
-// After this time, the other stores have checked in, too, unless they are of an older version.
+// After this time, the other stores have checked in, too.
 constexpr Duration kPartnerWait = std::chrono::seconds(3);
 // A store that is offline or an old copy is replaced after this silence.
 constexpr Duration kLostAfter = std::chrono::seconds(15);
@@ -29,15 +29,10 @@ const carepb::Greeting* FindGreeting(const carepb::CheckInRequest& from,
   return is_current ? &found->second : nullptr;
 }
 
-// Older stores send only some fields of their health.
 carepb::Health HealthIn(const carepb::CheckInRequest& request) {
   carepb::Health health = request.health();
   health.mutable_server()->set_id(request.store_id());
   health.set_checks_in(true);
-  health.set_stopped(request.stopped());
-  health.set_stall_ms(request.stall_ms());
-  health.set_sync_ms(request.sync_ms());
-  health.set_refuses_writes(request.refuses_writes());
   // This check-in has arrived, and its answer ends a suspension.
   health.clear_scheduler_error();
   health.clear_is_suspended();
@@ -108,7 +103,13 @@ carepb::CheckInResponse Roster::CheckIn(const carepb::CheckInRequest& request, D
       (*response.mutable_addresses())[other->store_id()] = other->address();
   }
   response.set_is_reachable(ReachOf(entry, now).is_proven);
-  response.set_has_wrong_clock(!ClockErrorText(entry.lead_ms - UsualLeadMillis(now)).empty());
+  const int64_t usual_lead_ms = UsualLeadMillis(now);
+  response.set_has_wrong_clock(!ClockErrorText(entry.lead_ms - usual_lead_ms).empty());
+  // Neither date is enough alone: this clock may be wrong, and slow requests lower the median.
+  if (2 * Present(now).size() > record_.counts().size()) {
+    response.set_earliest_unix_ms(unix_ms + std::min<int64_t>(usual_lead_ms, 0));
+    response.set_latest_unix_ms(unix_ms + std::max<int64_t>(usual_lead_ms, 0));
+  }
   return response;
 }
 
@@ -134,7 +135,7 @@ void Roster::CountSilence(const scheduler::StoreTable& stores, Duration now) {
     for (auto& [id, entry] : entries_) entry.last_at = std::min(entry.last_at + step, now);
     return;
   }
-  // Stores of an older version never check in.
+  // Students' stores never check in.
   const bool hears_stores = record_.counts().empty() || !Present(now).empty();
   for (const auto& [id, store] : stores.stores()) {
     // The operator wants an offline store to go, even if it runs.
@@ -181,8 +182,6 @@ Judgement Roster::Judge(const scheduler::StoreInfo& store, Duration now) const {
     judgement.health.reserve_bytes = entry->second.last.reserve_bytes();
     return judgement;
   }
-  if (store.last_report > last_at + kStallMax && now - store.last_report < kLostAfter)
-    return {};  // It runs an older version now.
   return JudgeSilent(store, subject, now);
 }
 
@@ -217,8 +216,7 @@ StoreId Roster::NewestOldCopy() const {
 bool Roster::IsGreeted(StoreId store, Duration now) const {
   return std::ranges::any_of(entries_, [&](const auto& entry) {
     const carepb::CheckInRequest& last = entry.second.last;
-    // An older store sends no health, and never repeats a greeting that has succeeded.
-    if (now - entry.second.last_at > kStallMax || !last.has_health()) return false;
+    if (now - entry.second.last_at > kStallMax) return false;
     const auto found = last.greetings().find(store);
     return found != last.greetings().end() && found->second.error().empty();
   });
@@ -269,7 +267,7 @@ Judgement Roster::JudgePresent(const Entry& store, const Subject& subject, Durat
     judgement = JudgementOf(first.cause, subject, first.text, first.other.Name());
     // A full store lags, too, but its regions must still be able to move.
     judgement.health.is_stalled = is_stalled || first.cause == Cause::kNotReceiving;
-    judgement.health.is_full = !is_stalled && !last.refuses_writes().empty();
+    judgement.health.is_full = !is_stalled && !last.health().refuses_writes().empty();
   } else if (const std::string clock = ClockErrorText(store.lead_ms - UsualLeadMillis(now));
              !clock.empty()) {
     judgement = JudgementOf(Cause::kStoreClock, subject, clock);

@@ -1,8 +1,8 @@
 // Roster judges the stores of a cluster by their check-ins (database/proto/carepb.proto): their
 // age, their kind, whether they reach each other, their disks and their clocks.
 //
-// It is pure: the owner passes in the time, and saves record(). Stores of older versions never
-// check in, and the roster has no opinion of them.
+// It is pure: the owner passes in the time, and saves record(). Students' stores, and those of the
+// original TinyKV, never check in, and the roster has no opinion of them.
 //
 // Thread-safety: none.
 #pragma once

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/base/text_test_util.h"
+#include "database/upgrades/release.h"
 
 namespace tinykv::control {
 namespace {
@@ -88,16 +89,14 @@ TEST_F(RosterTest, AnOldCopyIsLostUnlessTheRealStoreRuns) {
   EXPECT_EQ(Health(1).trouble, "");
 }
 
-TEST_F(RosterTest, SilenceCountsUnlessAnOlderVersionReports) {
+TEST_F(RosterTest, ASilentStoreIsLostOnlyIfItIsOffline) {
   stores_[4].set_store_id(4);
   stores_[4].set_address("host:4");
   Pass(seconds(16), /*heard=*/4);
   infos_[2].record.set_state(metapb::Offline);
-  infos_[3].last_report = now_;
   EXPECT_TRUE(Health(1).is_stalled);
   EXPECT_FALSE(Health(1).is_lost);
   EXPECT_TRUE(Health(2).is_lost);
-  EXPECT_FALSE(Health(3).is_stalled);
 }
 
 TEST_F(RosterTest, KnowsTheNewestOldCopyThatHasRegions) {
@@ -155,12 +154,30 @@ TEST_F(RosterTest, SilenceCountsOnlyWhileTheSchedulerRunsAndHearsAStore) {
 }
 
 TEST_F(RosterTest, AStoreThatAnotherOneReachesIsNotSilent) {
-  Greet(1, 2);
   Pass(seconds(9), /*heard=*/1);
-  EXPECT_EQ(roster_.SilenceOf(2), seconds(9)) << "an older store never repeats its greeting";
-  stores_[1].mutable_health();
+  EXPECT_EQ(roster_.SilenceOf(2), seconds(9));
+  Greet(1, 2);
   Pass(seconds(1), /*heard=*/1);
   EXPECT_EQ(roster_.SilenceOf(2), seconds(0));
+}
+
+TEST(CheckRelease, KnowsAServerOf120ByItsSettings) {
+  carepb::CheckInRequest store;
+  store.set_store_id(4);
+  EXPECT_TRUE(CheckRelease(store).ok()) << "a store that starts has no health yet";
+  (*store.mutable_greetings())[1].set_address("host:1");
+  EXPECT_EQ(CheckRelease(store), OldReleaseError("store 4")) << "0.4 never sends one";
+  carepb::Health& health = *store.mutable_health();
+  while (health.settings_size() < 10) health.add_settings();
+  health.mutable_settings(3)->set_name("tikv_protocol");
+  EXPECT_EQ(CheckRelease(store), OldReleaseError("store 4")) << "this is 1.1.1";
+  health.mutable_settings()->SwapElements(3, 9);
+  EXPECT_TRUE(CheckRelease(store).ok());
+
+  health.mutable_server()->set_is_scheduler(true);
+  EXPECT_EQ(CheckRelease(health, "it"), OldReleaseError("it"));
+  health.mutable_settings()->SwapElements(8, 9);
+  EXPECT_TRUE(CheckRelease(health, "it").ok());
 }
 
 TEST_F(RosterTest, TheMajorityOfClocksIsRight) {
@@ -173,6 +190,22 @@ TEST_F(RosterTest, TheMajorityOfClocksIsRight) {
   }
   EXPECT_FALSE(Ask(1).has_wrong_clock());
   EXPECT_EQ(roster_.UsualLeadMillis(now_), 90'000);
+}
+
+TEST_F(RosterTest, TheDateIsBetweenThatOfTheSchedulerAndThatOfMostServers) {
+  const auto range = [this](int64_t scheduler_ms, int64_t first_ms, int64_t others_ms) {
+    carepb::CheckInResponse answer;
+    for (const StoreId id : {3, 2, 1}) {
+      stores_[id].set_unix_ms(id == 1 ? first_ms : others_ms);
+      answer = roster_.CheckIn(stores_[id], now_, scheduler_ms);
+    }
+    return std::pair<int, int>(answer.earliest_unix_ms(), answer.latest_unix_ms());
+  };
+  EXPECT_EQ(range(1000, 9000, 1000), std::pair(1000, 1000));
+  EXPECT_EQ(range(9000, 1000, 1000), std::pair(1000, 9000));
+  EXPECT_EQ(range(1000, 9000, 9000), std::pair(1000, 9000));
+  now_ += seconds(60);
+  EXPECT_EQ(roster_.CheckIn(stores_[1], now_, 1000).latest_unix_ms(), 0) << "one store of three";
 }
 
 TEST_F(RosterTest, AnOldRosterLearnsCountsFromOtherStores) {

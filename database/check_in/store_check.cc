@@ -57,6 +57,7 @@ const carepb::CheckInRequest& StoreCheck::NextRequest() {
   knew_count_ = file_.knows_count();
   *request_.mutable_record() = file_.record();
   asked_epoch_ms_ = EpochMillis();
+  asked_at_ = clock_.Now();
   request_.set_unix_ms(clock_.UnixMillis());
   return request_;
 }
@@ -96,10 +97,11 @@ absl::Status StoreCheck::OnAnswer(const carepb::CheckInResponse& answer) {
   }
   had_wrong_clock_ = answer.has_wrong_clock();
   trusted_epoch_ms_ = had_wrong_clock_ ? kNever : asked_epoch_ms_;
+  CorrectDate(answer);
   return absl::OkStatus();
 }
 
-void StoreCheck::OnOldScheduler() {
+void StoreCheck::OnSchedulerWithoutCheckIns() {
   is_suspended_ = false;
   is_reachable_ = true;
   is_in_a_hurry_ = false;
@@ -126,6 +128,37 @@ void StoreCheck::Adopt(const carepb::FormatLevel& level) {
 
 bool StoreCheck::TrustsClock() const {
   return std::abs(EpochMillis() - trusted_epoch_ms_) <= kClockErrorMillisMax;
+}
+
+DateRange StoreCheck::Date() const {
+  const int64_t own_ms = clock_.UnixMillis();
+  const int64_t running_ms = clock_.Now() / std::chrono::milliseconds(1);
+  MutexLock lock(date_mutex_);
+  const int64_t with_jumps_ms = own_ms - date_error_ms_;
+  const int64_t without_jumps_ms = right_epoch_ms_ ? *right_epoch_ms_ + running_ms : own_ms;
+  return {std::min(with_jumps_ms, without_jumps_ms), std::max(with_jumps_ms, without_jumps_ms)};
+}
+
+void StoreCheck::CorrectDate(const carepb::CheckInResponse& answer) {
+  if (answer.earliest_unix_ms() <= 0) return;
+  // The scheduler has read its clock between the request and now. A clock that fits stays as it is.
+  constexpr std::chrono::milliseconds kUnit(1);
+  const int64_t lowest_ms = answer.earliest_unix_ms() - clock_.Now() / kUnit;
+  const int64_t highest_ms = answer.latest_unix_ms() - asked_at_ / kUnit;
+  const auto fit = [&](int64_t ms) { return std::min(std::max(ms, lowest_ms), highest_ms); };
+  const int64_t own_ms = EpochMillis();
+  MutexLock lock(date_mutex_);
+  const int64_t known_ms = fit(own_ms) == own_ms ? own_ms : right_epoch_ms_.value_or(own_ms);
+  const int64_t right_ms = fit(known_ms);
+  // If the scheduler's own date jumps, its answers are wrong until all stores have checked in
+  // again.
+  if (right_epoch_ms_ && right_ms != known_ms) {
+    if (!contradicted_at_) contradicted_at_ = clock_.Now();
+    if (clock_.Now() - *contradicted_at_ < 3 * kCheckInInterval) return;
+  }
+  contradicted_at_.reset();
+  right_epoch_ms_ = right_ms;
+  date_error_ms_ = own_ms - right_ms;
 }
 
 int64_t StoreCheck::EpochMillis() const {

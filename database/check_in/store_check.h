@@ -11,12 +11,15 @@
 
 #include <atomic>
 #include <map>
+#include <optional>
 #include <string>
 
+#include "common/base/mutex.h"
 #include "database/check_in/record_file.h"
 #include "database/upgrades/format_level.h"
 #include "proto/raft_serverpb.pb.h"
 #include "stage2-raftkv/raftstore/store.h"
+#include "stage3-multiraft/extras/raw/date_range.h"
 
 namespace tinykv::control {
 
@@ -36,8 +39,8 @@ class StoreCheck {
   // Handles the answer to the last request. Errors: why the store must end. After kDataLoss, send
   // one more request, which tells the scheduler.
   absl::Status OnAnswer(const carepb::CheckInResponse& answer);
-  // Notes that the scheduler is too old for check-ins.
-  void OnOldScheduler();
+  // Notes that the scheduler takes no check-ins: it is a student's, or that of the original TinyKV.
+  void OnSchedulerWithoutCheckIns();
   // Returns how long the owner should wait before the next request, if the last one was answered.
   Duration Pause() const;
 
@@ -53,12 +56,16 @@ class StoreCheck {
   absl::Status CheckFormatLevel(uint32_t level, std::string_view feature) const;
   // Returns whether the scheduler has accepted the date, which has not jumped since.
   bool TrustsClock() const;
+  // Returns the date of the machine, corrected by the last answer that had a date. If the date has
+  // jumped since, the range is open to both causes: a wrong clock, or a machine that has slept.
+  DateRange Date() const;
 
  private:
   static constexpr int64_t kNever = int64_t{1} << 60;  // a date that no clock shows
 
   // Returns the date at which Clock::Now() was 0. It changes only if the date jumps.
   int64_t EpochMillis() const;
+  void CorrectDate(const carepb::CheckInResponse& answer);
   void Adopt(const carepb::FormatLevel& level);
 
   FileSystem& disk_;
@@ -69,6 +76,8 @@ class StoreCheck {
   carepb::CheckInRequest request_;
   bool knew_count_ = false;  // when the last request was made
   int64_t asked_epoch_ms_ = 0;
+  Duration asked_at_{0};
+  std::optional<Duration> contradicted_at_;  // Since then, no answer has fitted a known date.
   bool had_wrong_clock_ = false;
 
   std::atomic<bool> is_suspended_ = false;
@@ -79,6 +88,11 @@ class StoreCheck {
   std::atomic<uint32_t> active_level_ = 1;
   std::atomic<bool> knows_level_ = false;           // The scheduler has told it to this process.
   std::atomic<int64_t> trusted_epoch_ms_ = kNever;  // when the scheduler last accepted the date
+
+  mutable Mutex date_mutex_;
+  // These are the right epoch at the last answer with a date, and the error of the own one then.
+  std::optional<int64_t> right_epoch_ms_ ABSL_GUARDED_BY(date_mutex_);
+  int64_t date_error_ms_ ABSL_GUARDED_BY(date_mutex_) = 0;
 };
 
 inline constexpr Duration kCheckInInterval = std::chrono::seconds(1);

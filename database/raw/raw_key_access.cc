@@ -1,4 +1,4 @@
-// RawKeysOfStore is the RawAccess of the product. It runs the raw commands of stage 3 on a
+// RawKeysOfStore is the RawAccess of the database. It runs the raw commands of stage 3 on a
 // RawKeySpace. The mode of a request (kvrpcpb.RawMode) says whether it means those keys.
 #include "database/raw/raw_key_access.h"
 
@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/limit.h"
+#include "common/server/error_response.h"
 #include "common/storage/raw_records.h"
 #include "database/raw/raw_key_space.h"
 #include "database/raw/raw_page.h"
@@ -34,6 +35,7 @@ class RawKeysOfStore final : public RawKeyAccess {
         shared_(parts.store.client_storage()),
         limits_(RawLimitsOf(parts.config.limits)),
         check_level_(std::bind_front(parts.check_level, control::kLevelOfRawKeys)),
+        raw_(space_, parts.date, *waiting_),
         sweeper_(raw_, parts.store.engines().kv, parts.region_to_sweep, /*has_transactions=*/true,
                  parts.monitor) {
     sweeper_.RunOn(*sweeping_, parts.trusts_clock);
@@ -90,7 +92,7 @@ class RawKeysOfStore final : public RawKeyAccess {
     // This comes first, so that no client changes its mode while an older store could ignore that.
     TKV_RETURN_IF_ERROR(check_level_());
     if (mode == kvrpcpb::RawEncodedBounds) return absl::OkStatus();
-    return FailedPrecondition(kEncodedBoundsText);
+    return EncodedBoundsError();
   }
 
   RawCommands::Answer<kvrpcpb::RawScanResponse> Scan(const kvrpcpb::RawScanRequest& request) {
@@ -109,7 +111,7 @@ class RawKeysOfStore final : public RawKeyAccess {
   std::unique_ptr<Executor> ranges_ = MakeThreadExecutor({.threads = 2, .name = "raw-ranges"});
   std::unique_ptr<Executor> sweeping_ = MakeThreadExecutor({.name = "expiry"});
   RawKeySpace space_{shared_};
-  RawStorage raw_{space_, SystemClock(), *waiting_};
+  RawStorage raw_;
   RawCommands commands_{raw_, limits_, *ranges_};
   ExpirySweeper sweeper_;
   std::shared_ptr<void> watched_;

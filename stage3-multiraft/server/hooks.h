@@ -19,6 +19,7 @@
 #include "common/server/status_server.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/store.h"
+#include "stage3-multiraft/extras/raw/date_range.h"
 #include "stage3-multiraft/scheduler/scheduler_core.h"
 
 namespace tinykv {
@@ -73,6 +74,8 @@ class StoreHooks {
   virtual bool IsSuspended() const { return false; }
   // Returns whether the store may delete data because of its date.
   virtual bool TrustsClock() const { return true; }
+  // Returns the date by which raw keys expire.
+  virtual DateRange Date() const { return DateRange::Of(SystemClock()); }
   // Returns false if most stores keep old versions for longer than this one.
   virtual bool MayRaiseSafePoint() const { return true; }
   // Return the format level of the cluster, and the highest one that this program supports.
@@ -133,7 +136,7 @@ class SchedulerHooks {
   // Returns more routes for the dashboard. REQUIRES: started.
   virtual std::vector<StatusPage> Pages() { return {}; }
   virtual scheduler::MergePolicy merge_policy() { return {}; }
-  virtual scheduler::MergePolicy load_policy() { return {}; }
+  virtual scheduler::LoadPolicy load_policy() { return {}; }
   // See Leadership::Environment::check_records.
   virtual absl::Status CheckRecords(scheduler::Leadership&, bool /*for_ids*/) {
     return absl::OkStatus();

@@ -21,7 +21,8 @@ class RawStore final : public RegionServer {
 
   absl::Status Begin(const ServerConfig& config, Server& server, Metrics& metrics) {
     TKV_RETURN_IF_ERROR(Start(server, metrics));
-    raw_ = std::make_unique<RawStorage>(client_storage(), SystemClock(), *waiting_);
+    const DateSource date = [this] { return hooks().Date(); };
+    raw_ = std::make_unique<RawStorage>(client_storage(), date, *waiting_);
     commands_ = std::make_unique<RawCommands>(*raw_, RawLimitsOf(config.limits), *ranges_);
     InstallRawCommands(server, *commands_);
     if (config.tikv_protocol) additions().ServeTikvRaw(server, *commands_, region_parts());

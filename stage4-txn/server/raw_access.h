@@ -15,6 +15,7 @@
 #include "common/server/server.h"
 #include "stage1-standalone/raw_handlers.h"
 #include "stage2-raftkv/server/store_server.h"
+#include "stage3-multiraft/extras/raw/date_range.h"
 #include "stage4-txn/server/set_once.h"
 
 namespace tinykv {
@@ -37,6 +38,7 @@ class RawAccess {
     // See ExpirySweeper::RegionAfter.
     std::function<std::optional<metapb::Region>(uint64_t region)> region_to_sweep;
     std::function<bool()> trusts_clock = [] { return true; };
+    DateSource date = [] { return DateRange::Of(SystemClock()); };
     Monitor& monitor = Monitor::None();
     // See StoreHooks::Watch().
     std::function<std::shared_ptr<void>(const char* name, Executor&)> watch = nullptr;

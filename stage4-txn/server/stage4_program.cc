@@ -192,6 +192,7 @@ class ClusterStore final : public RegionServer {
             [this](uint32_t level) { return hooks().CheckFormatLevel(level, "a raw key"); },
         .region_to_sweep = [this](uint64_t after) { return led_regions().After(after); },
         .trusts_clock = [this] { return hooks().TrustsClock(); },
+        .date = [this] { return hooks().Date(); },
         .monitor = server.monitor(),
         .watch = parts.watch};
     watched_ = hooks().Watch("timestamps", *timers_);

@@ -82,11 +82,15 @@ class HealthTest(ClusterTest):
         self.wait_until(is_healthy)
         self.assertNotIn("gave leaderships", store.log())
 
-    def test_a_wrong_clock_deletes_no_key(self):
+    def test_a_wrong_clock_hides_and_deletes_no_key(self):
         self.begin(stores=1, stage=3)
         self.insist("put", "lease", "ann", "--ttl", "1h")
+        self.wait_for_check_ins()
         self.stores[0].shift_clock(86_400)
+        self.assertEqual(self.insist("get", "lease"), "ann\n")
         self.wait_for_doctor("has a clock that is 86400 s ahead")
+        self.assertEqual(self.insist("get", "lease"), "ann\n")
+        self.assertLessEqual(3500, int(self.insist("ttl", "lease")))
         for _ in range(7):  # Expired keys would be deleted meanwhile.
             self.wait_for_check_ins()
         self.stores[0].shift_clock(0)

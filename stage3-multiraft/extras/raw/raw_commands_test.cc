@@ -109,6 +109,23 @@ TEST(RawCommands, HideAValueAsSoonAsItExpires) {
   EXPECT_TRUE(absl::IsInvalidArgument(scene.Put("a", "1", ~uint64_t{0})));
 }
 
+TEST(RawCommands, DoubtAboutTheDateShortensNoLife) {
+  RawScene scene;
+  DateRange date = {.earliest_ms = 1000, .latest_ms = 50'000};
+  RawStorage doubting(
+      scene.stored, [&date] { return date; }, scene.executor);
+  RawCommands commands(doubting, {}, scene.executor);
+  kvextpb::RawCASRequest take;
+  take.set_key("lease");
+  take.set_previous_not_exist(true);
+  take.set_ttl(10);
+  EXPECT_TRUE(scene.Run(commands.CompareAndSwap(take)).value().succeed());
+  date = {.earliest_ms = 59'999, .latest_ms = 900'000};
+  EXPECT_FALSE(scene.Run(commands.CompareAndSwap(take)).value().succeed());
+  date.earliest_ms = 60'000;
+  EXPECT_TRUE(scene.Run(commands.CompareAndSwap(take)).value().succeed());
+}
+
 TEST(RawCommands, RefuseOnlyToPutAKeyThatAnotherStoreHasAccepted) {
   RawScene scene;
   RawCommands strict(scene.raw, RawLimitsOf({.key_bytes = 3, .value_bytes = 1}), scene.executor);

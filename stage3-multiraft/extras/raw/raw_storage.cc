@@ -122,7 +122,7 @@ absl::StatusOr<std::string> RawStorage::Encode(std::string_view value, uint64_t 
   }
   has_encoded_ttl_ = true;
   return EncodeValue(
-      {.value = value, .expires_ms = now_ms() + static_cast<int64_t>(ttl_seconds) * 1000});
+      {.value = value, .expires_ms = date_().latest_ms + static_cast<int64_t>(ttl_seconds) * 1000});
 }
 
 asio::awaitable<absl::Status> RawStorage::WriteStored(const kvrpcpb::Context& context,

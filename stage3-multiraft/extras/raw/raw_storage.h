@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <asio/awaitable.hpp>
@@ -19,6 +20,7 @@
 #include "common/env/clock.h"
 #include "common/env/executor.h"
 #include "common/storage/storage.h"
+#include "stage3-multiraft/extras/raw/date_range.h"
 #include "stage3-multiraft/extras/raw/write_gate.h"
 
 namespace tinykv {
@@ -30,8 +32,11 @@ class RawStorage final : public Storage {
 
   // All writes to `stored` must use this object. Those that had to wait continue on `executor`. All
   // arguments must outlive this object.
+  RawStorage(Storage& stored, DateSource date, Executor& executor)
+      : stored_(stored), date_(std::move(date)), gate_(executor) {}
   RawStorage(Storage& stored, const Clock& clock, Executor& executor)
-      : stored_(stored), clock_(clock), gate_(executor) {}
+      : RawStorage(
+            stored, [&clock] { return DateRange::Of(clock); }, executor) {}
 
   asio::awaitable<absl::Status> Write(const kvrpcpb::Context& context, WriteSet writes) override;
   asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> Reader(
@@ -52,13 +57,14 @@ class RawStorage final : public Storage {
   asio::awaitable<absl::Status> Update(kvrpcpb::Context context, std::vector<std::string> keys,
                                        Decide decide);
 
-  int64_t now_ms() const { return clock_.UnixMillis(); }
+  // Returns the date by which values expire.
+  int64_t now_ms() const { return date_().earliest_ms; }
   // Returns whether a value that expires was encoded since the last call.
   bool TakeHasEncodedTtl() { return has_encoded_ttl_.exchange(false); }
 
  private:
   Storage& stored_;
-  const Clock& clock_;
+  const DateSource date_;
   WriteGate gate_;
   std::atomic<bool> has_encoded_ttl_ = false;
 };

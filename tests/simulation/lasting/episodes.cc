@@ -11,6 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "common/client/cluster_status.h"
+#include "common/client/raw_client.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "tests/simulation/clients/shift.h"
 #include "tests/simulation/goals.h"
@@ -64,6 +65,7 @@ class Episodes {
     const uint64_t resignations = cluster_.resignations();
     const StoreId victim_id = servers_[&victim].id;
     probes_.writes_large_values = kind == LastingFault::kLostSize;
+    if (kind == LastingFault::kWrongDate) PutLiveKeys();
     sickness_ = MakeSick(cluster_, kind, victim, probes_.hosts());
     const std::string fault =
         Concat("the lasting fault '", NameOf(kind), "' of ", victim.name(), sickness_.text);
@@ -271,11 +273,34 @@ class Episodes {
     if (are_ready) Complain("all sick servers are ready" + fact);
   }
 
+  // Each region gets a raw key that lives for less than the error of any wrong date.
+  void PutLiveKeys() {
+    const std::unique_ptr<RawClient> raw = RawClient::Open(cluster_.OptionsOfClient()).value();
+    for (const char* key : Probes::kKeys) {
+      Insist(cluster_, "put a raw key",
+             [&] { return raw->PutWithTtl(key, "live", std::chrono::minutes(30)); });
+    }
+  }
+
+  // A store with a wrong date must not hide these keys, so it gets a region to lead.
+  void CheckLiveKeys(Host& victim) {
+    if (!IsScheduler(cluster_, victim)) TransferLeader(victim);
+    const std::unique_ptr<RawClient> raw = RawClient::Open(cluster_.OptionsOfClient()).value();
+    for (const char* key : Probes::kKeys) {
+      Insist(cluster_, "read a raw key", [&]() -> absl::Status {
+        TKV_ASSIGN_OR_RETURN(const auto value, raw->Get(key));
+        if (!value) Found("the raw key ", Quote(key), " has expired early");
+        return absl::OkStatus();
+      });
+    }
+  }
+
   // The probes check the timestamps meanwhile.
   void JudgeWrongDate(Host& victim) {
     Thread::Sleep(kNoticeTime);
     if (!DoctorNamesSuspect()) Complain("the doctor does not name " + victim.name());
     CheckDoctor();
+    CheckLiveKeys(victim);
     std::vector<Host*> others = cluster_.schedulers();
     others.push_back(&Any(cluster_.stores()));
     std::erase(others, &victim);

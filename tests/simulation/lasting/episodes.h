@@ -7,9 +7,9 @@
 //   4. No region loses a copy whose store works.
 //   5. A server can stop if `tinykv-ctl can-stop` says so.
 //   6. While a client or a replica (replicas.h) makes no progress, the doctor finds a problem. For
-//   a
-//      replica, it names a sick server, and one of these is not ready.
+//      a replica, it names a sick server, and one of these is not ready.
 //   7. After a store has lost its disk, another one can stop as soon as all servers are ready.
+//   8. No raw key expires early because one server has a wrong date.
 //
 // Goals 1, 5 and 6 need no knowledge of the fault, so they also hold for causes that the product
 // does not know.
