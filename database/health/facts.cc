@@ -15,6 +15,10 @@ constexpr Duration kStallMemory = std::chrono::seconds(20);
 // A leader needs less than this to open a stream to a follower that has started.
 constexpr uint64_t kConnectMillisMax = 3000;
 
+bool IsOfSnapshotActor(const Wait& wait) {
+  return wait.step() == Wait::ACTOR && wait.actor() == kSnapshotActor;
+}
+
 // Returns whether this server is busy with something that work of this step has to wait for.
 bool IsQueued(Wait::Step step, const Facts& facts) {
   const auto within = [&](Duration time, Duration at) { return facts.now - at < time; };
@@ -52,7 +56,8 @@ Wait JudgeWait(Wait wait, uint64_t awake_ms, const Facts& facts, const carepb::H
   // A stream that keeps breaking lets some messages through, but it is no queue.
   const bool has_broken = wait.has_stream_age_ms() && wait.step() != Wait::SNAPSHOT &&
                           wait.stream_age_ms() + kConnectMillisMax < wait.waited_ms();
-  wait.set_others_advance((wait.others_advance() && !has_broken) || IsQueued(wait.step(), facts));
+  wait.set_others_advance((wait.others_advance() && !has_broken) || IsQueued(wait.step(), facts) ||
+                          IsOfSnapshotActor(wait));
   return wait;
 }
 
@@ -107,12 +112,13 @@ carepb::Health JudgeHealth(const Facts& facts, const HealthMap& others,
     for (const Wait& wait : WaitsToBlameFor(own, other))
       *own.add_waits() = JudgeWait(wait, std::min(own.awake_ms(), other.awake_ms()), facts, before);
   }
-  // A sender builds its snapshots one after the other, for all followers.
+  // A sender builds its snapshots one after the other, for all followers. If that takes too long,
+  // the wait of its own thread says so.
+  const bool is_building = std::ranges::any_of(own.waits(), IsOfSnapshotActor);
+  const bool is_sending = facts.now - facts.snapshot_bytes_sent_at < kTurnMax;
   for (Wait& wait : *own.mutable_waits_for_followers()) {
-    if (wait.step() == Wait::SNAPSHOT && wait.error().empty() &&
-        facts.now - facts.snapshot_bytes_sent_at < kTurnMax) {
+    if (wait.step() == Wait::SNAPSHOT && wait.error().empty() && (is_building || is_sending))
       wait.set_others_advance(true);
-    }
   }
   // The stores need some seconds to find a new leader.
   CompareWithOthers(own, others, own.leads() && facts.now - facts.followed_at > kStallMax);

@@ -10,6 +10,9 @@
 
 namespace tinykv::control {
 
+// This thread builds the snapshots that followers wait for. Each of its tasks may take long.
+inline constexpr char kSnapshotActor[] = "snapshot";
+
 struct Facts {
   static constexpr Duration kNever = Duration::min() / 2;
 

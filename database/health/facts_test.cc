@@ -143,6 +143,19 @@ TEST_F(JudgeHealthTest, ASenderThatSendsSnapshotsExcusesThoseInItsQueue) {
   EXPECT_FALSE(health_.waits_for_followers(0).others_advance());
 }
 
+TEST_F(JudgeHealthTest, ALeaderWhoseSnapshotThreadHangsIsToBlameInsteadOfItsFollower) {
+  Wait& of_follower = *facts_.measured.add_waits_for_followers();
+  of_follower.set_step(Wait::SNAPSHOT);
+  Wait& of_thread = AddWait(Wait::ACTOR);
+  of_thread.set_actor(kSnapshotActor);
+  for (const uint64_t waited_ms : {6000U, 29'000U, 31'000U, 90'000U}) {
+    of_thread.set_waited_ms(waited_ms);
+    of_follower.set_waited_ms(waited_ms + 5000);
+    EXPECT_EQ(Judge(), waited_ms > 30'000);
+    EXPECT_FALSE(StandsStill(health_.waits_for_followers(0)));
+  }
+}
+
 TEST_F(JudgeHealthTest, ALeadingSchedulerIsUnfitIfMostStoresLackItsAnswers) {
   facts_.measured.mutable_server()->set_is_scheduler(true);
   facts_.measured.set_leads(true);

@@ -80,6 +80,8 @@ class HealthWatch {
   std::unique_ptr<SelfCheck> check_;
   Neighbours neighbours_;
   ActorWaits actors_;
+  const std::shared_ptr<void> watched_snapshots_ =
+      actors_.Add(kSnapshotActor, parts_.check.store.snapshot_actor());
   std::atomic<bool> is_stopping_ = false;
   std::atomic<bool> is_handing_over_ = false;
   mutable Mutex mutex_;

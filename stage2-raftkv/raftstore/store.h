@@ -118,6 +118,7 @@ class Store {
   const RegionViews& views() const { return views_; }
   RegionViews& views() { return views_; }
   const DiskSpace& disk_space() const { return *disk_space_; }
+  Executor& snapshot_actor() const { return environment_.snapshot; }
   StoreId id() const { return options_.store_id; }
   uint64_t repaired_tables() const { return repairs_.repaired_tables(); }
 
