@@ -1,5 +1,5 @@
 // A Limit is the size of a batch, a page or a cache, which only large data reaches. It reads like a
-// constant, and in all programs it is one. The simulation of the product has little data, so it
+// constant, and in all programs it is one. The simulation of the database has little data, so it
 // draws a smaller value for each seed (docs/internals/simulation.md).
 #pragma once
 

@@ -1,4 +1,4 @@
-// TieredPlanner is the planner of the product's servers. While much is written, it rewrites as
+// TieredPlanner is the planner of the database's servers. While much is written, it rewrites as
 // little as it can (tiered_picker.h), and spreads the large merges over time (early_merges.h). It
 // also starts sweeps (sweep.h), which run when nothing else is due:
 //   1. when scans have wasted more time on deleted entries than it takes to drop them;

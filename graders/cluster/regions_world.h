@@ -53,7 +53,7 @@ class RegionsWorld {
   // Returns how often the store plan.cut_store has changed its disk before the repair of faults.
   uint64_t disk_changes() const { return disk_changes_; }
 
- protected:  // Worlds that test the product beyond the course add to this one.
+ protected:  // Worlds that test the database beyond the course add to this one.
   // Led is the latest leader of a region, and the store on which this leader runs.
   struct Led {
     StoreProcess* store = nullptr;

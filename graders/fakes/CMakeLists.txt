@@ -1,4 +1,4 @@
-# This folder has simple stand-ins for parts of the product.
+# This folder has simple stand-ins for parts of the servers.
 tinykv_library(common_toy_store
   SOURCES toy_regions.cc toy_scheduler.cc toy_store.cc
   DEPENDS common_storage common_region_routes cluster_stub_proto

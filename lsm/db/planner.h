@@ -1,5 +1,5 @@
 // Planner chooses the compactions of one database, in place of compaction_picker.h. The course
-// needs none. database/compaction/ has that of the product's servers; hand-outs lack this folder.
+// needs none. database/compaction/ has that of the database's servers; hand-outs lack this folder.
 //
 // Thread-safety: safe.
 #pragma once

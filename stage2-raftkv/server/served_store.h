@@ -1,5 +1,5 @@
 // A server opens and closes its store with these functions, which only call the methods of Store.
-// The simulation of the product replaces them, so that it can watch the store.
+// The simulation of the database replaces them, so that it can watch the store.
 #pragma once
 
 #include <memory>

@@ -23,7 +23,7 @@
 namespace tinykv::fuzz {
 
 // RawKeys says where RawCommands keep their keys: anywhere as in stage 3, or apart from
-// transactions. Only kApart is the product, so only it has pessimistic locks.
+// transactions. Only kApart is the database, so only it has pessimistic locks.
 enum class RawKeys { kAnywhere, kApart };
 
 // The handlers are also the whole cluster, for the requests that a store sends to other regions.

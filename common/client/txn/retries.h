@@ -33,7 +33,7 @@ class Retries {
   absl::Status CheckTurn(const WriteBuffer& writes);
 
   // Returns whether the commit that CheckTurn() has allowed should take a turn first. This is so in
-  // the product if its keys are in several regions. A rival would lock its keys in some of them,
+  // the database if its keys are in several regions. A rival would lock its keys in some of them,
   // and then have to roll them back. With the turn, it has its conflict before any request.
   bool WantsTurn() const;
   // Waits for the turn for the keys of the last CheckTurn(), and gives up any earlier turn.
@@ -43,7 +43,7 @@ class Retries {
   // least a quarter of the usual time. After a body that has used up all time, it is the usual one.
   Duration EndOfCommit() const;
 
-  // Only the product needs the next two methods; see RangeReservation.
+  // Only the database needs the next two methods; see RangeReservation.
   void NoteConflict(const Transaction& txn, Duration commit_began);
   // Returns null unless the next attempt needs the reservation.
   RangeReservation* reservation() const {
@@ -54,8 +54,6 @@ class Retries {
   void EnterScope(const void* coroutine, const Transaction& txn);
 
   bool is_first_attempt() const { return schedule_.attempts() == 0; }
-  // The library never calls this method. It remains from version 1.0.0.
-  void NoteEarlyStart() {}
 
   // Notes how long the last commit has taken to find its conflict.
   void NoteCommitTime(Duration time) { commit_time_ = time; }

@@ -1,4 +1,5 @@
-// CareClient makes the calls of database/proto/carepb.proto. Each call blocks, and is not repeated.
+// ControlClient makes the calls of database/proto/carepb.proto. Each call blocks, and is not
+// repeated.
 //
 // Thread-safety: none.
 #pragma once
@@ -16,13 +17,13 @@
 
 namespace tinykv::control {
 
-class CareClient {
+class ControlClient {
  public:
   using Stub = carepb::Care::Stub;
   template <typename Request, typename Response>
   using Method = grpc::Status (Stub::*)(grpc::ClientContext*, const Request&, Response*);
 
-  explicit CareClient(ClientOptions options) : options_(std::move(options)) {
+  explicit ControlClient(ClientOptions options) : options_(std::move(options)) {
     options_.attempts_max = 1;
   }
 
