@@ -29,4 +29,3 @@ dependencies:
   - libedit
   - gtest
   - rapidcheck
-  - libnghttp2

@@ -15,8 +15,8 @@ from tinykv.process import processor_seconds
 from tests.clients.driver import Driver
 from tests.harness import NODES, Cluster, pids_of
 from .apps.job import GENERATOR
-from .idle import Row
 from .loading import write_records
+from .scale import verdict
 from .usage import peak_memory_bytes
 
 ROWS = 100_000
@@ -25,6 +25,19 @@ LOGICAL_BITS = 18
 LAG_SECONDS_MAX = 5
 # For this long after its start, a stream makes the stores read all versions.
 SETTLING_SECONDS = 8
+
+
+@dataclass(frozen=True)
+class Row:
+    """A result and its target."""
+
+    measurement: str
+    value: float
+    target: float  # The value must not be greater.
+
+    def __str__(self) -> str:
+        judged = f"at most {self.target:g}: {verdict(self.value <= self.target)}"
+        return f"{self.measurement:<48} {self.value:7.3g}  {judged}"
 
 
 @dataclass(frozen=True)

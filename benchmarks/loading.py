@@ -80,11 +80,11 @@ def write_records(file: Path, count: int, seed: int) -> None:
 
 
 @contextlib.contextmanager
-def new_cluster(server: Path, folder: Path, flags: Sequence[str] = ()) -> Iterator[Client]:
+def new_cluster(programs: Path, folder: Path, flags: Sequence[str] = ()) -> Iterator[Client]:
     """Runs a scheduler and three stores with `flags`, and then removes their data."""
     with contextlib.ExitStack() as stack:
         with Step("starting a cluster") as step:
-            cluster = Cluster(server.parent, folder, stack)
+            cluster = Cluster(programs, folder, stack)
             cluster.start_default(*flags)
             cluster.wait_until_settled()
             step.result(f"{NODES} stores have a copy")

@@ -2,24 +2,24 @@
 
 import argparse
 import contextlib
-import json
 import statistics
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from tinykv import install
 from tinykv.console import Failure, Step, say
-from tinykv.files import write_atomically
-from tinykv.flags import Parser, whole_number
+from tinykv.flags import Parser
 from tinykv.process import output_of
 from tinykv.workspace import Workspace
 
-from tinykv import install
 from tests.clients import own_client
-from tests.clients.arena import Arena, add_programs_flag, find_programs
-from tests.harness import temporary_folder
+from tests.clients.arena import Arena
+from tests.harness import PROGRAMS, find_programs, temporary_folder
 from .apps import peers
 from .apps.job import POSTGRES
+from .flags import parse_with_shared_flags, write_json
+from .scale import verdict
 
 PEER = "tikv-client"
 
@@ -67,20 +67,16 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
         description=f"Runs small transactions with both clients in turn on the default cluster, "
         f"and then one with {LARGE_KEYS:,} keys. A row has the medians of all rounds.",
     )
-    for flag, default, high, text in (
-        ("--seconds", 2, 60, "duration of each workload and client in a round"),
-        ("--rounds", 3, 100, "number of rounds"),
-    ):
-        number, explained = whole_number(flag, 1, high), f"{text} (default: {default})"
-        parser.add_argument(flag, type=number, default=default, metavar="N", help=explained)
     parser.add_argument(
         "--against",
         choices=[POSTGRES],
         help=f"instead, compare the processor time with that of {PSYCOPG} on three servers",
     )
-    parser.add_argument("--json", type=Path, metavar="FILE", help="also write the rows to FILE")
-    add_programs_flag(parser)
-    return parser.parse(words)
+    numbers = (
+        ("--seconds", 2, 1, 60, "duration of each workload and client in a round"),
+        ("--rounds", 3, 1, 100, "number of rounds"),
+    )
+    return parse_with_shared_flags(parser, numbers, words)
 
 
 def bench(workspace: Workspace, words: Sequence[str]) -> int:
@@ -88,11 +84,10 @@ def bench(workspace: Workspace, words: Sequence[str]) -> int:
     options = parse(words)
     compare = compare_costs if options.against else compare_rates
     try:
-        rows = compare(workspace, find_programs(workspace, options.programs), options)
+        rows = compare(workspace, find_programs(workspace, options.programs, PROGRAMS), options)
     except install.Unavailable as reason:
         raise Failure(f"the clients cannot be installed: {reason}") from None
-    if options.json:
-        write_atomically(options.json, json.dumps({"rows": rows}, indent=2) + "\n")
+    write_json(options.json, rows=rows)
     return 0
 
 
@@ -149,10 +144,6 @@ def compare_costs(workspace: Workspace, programs: Path, options: argparse.Namesp
             rows.append(cost_summary("{}-{}-{}".format(*workload), rounds))
     say("\n".join([COST_HEADER, *map(COST_ROW.format_map, rows)]))
     return rows
-
-
-def verdict(is_met: bool) -> str:
-    return "met" if is_met else "MISSED"
 
 
 def summary(workload: str, rounds: Sequence[Sequence[float]]) -> Row:

@@ -4,20 +4,20 @@ import argparse
 import base64
 import contextlib
 import itertools
-import json
 import random
 import time
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from tinykv.console import Failure, Step, UsageError, say
-from tinykv.files import write_atomically
-from tinykv.flags import Parser, whole_number
+from tinykv.console import Failure, Step, say
+from tinykv.flags import Parser
 from tinykv.soak.servers import disk_bytes
+from tinykv.workspace import Workspace
 
-from tests.harness import temporary_folder
+from tests.harness import PROGRAMS, find_programs, temporary_folder
 from . import usage
+from .flags import parse_with_shared_flags, write_json
 from .loading import KEY_BYTES, TEXT_BYTES, Client, new_cluster, write_records
 
 RECORD_BYTES = KEY_BYTES + 2 * TEXT_BYTES
@@ -65,52 +65,46 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
         description="Loads a scheduler and three stores again and again. Then deletes all of "
         "160 MB in another cluster. The targets are for the default numbers.",
     )
-    for flag, least, default, what in (
-        ("--records", READS, 1_000_000, "records of each load"),
-        ("--loads", 1, 10, "number of loads"),
-    ):
-        number = whole_number(flag, least, 100 * default)
-        text = f"{what} (default: {default})"
-        parser.add_argument(flag, type=number, default=default, metavar="N", help=text)
     parser.add_argument("--memory", metavar="SIZE", help="memory_bytes of the stores, as 400MiB")
     parser.add_argument("--only", choices=["loads", "space"], help="measure only this")
-    parser.add_argument("--programs", type=Path, metavar="DIR", help="measure another build")
-    parser.add_argument("--json", type=Path, metavar="FILE", help="also write the rows to FILE")
-    return parser.parse(words)
+    numbers = (
+        ("--records", 1_000_000, READS, 100_000_000, "records of each load"),
+        ("--loads", 10, 1, 1000, "number of loads"),
+    )
+    return parse_with_shared_flags(parser, numbers, words)
 
 
-def bench(state: Path, server: Path, options: argparse.Namespace) -> int:
-    """Runs the benchmark in a temporary folder below `state`, and prints the results."""
-    if not server.is_file():
-        raise UsageError(f"--programs: {server} does not exist")
+def bench(workspace: Workspace, words: Sequence[str]) -> int:
+    """Runs the benchmark, and prints the results."""
+    options = parse(words)
+    programs = find_programs(workspace, options.programs, PROGRAMS)
     flags = ["--memory-bytes", options.memory] if options.memory else []
     content: dict[str, object] = {}
     with contextlib.ExitStack() as stack:
-        folder = temporary_folder(state, stack)
+        folder = temporary_folder(workspace.state, stack)
         if options.only != "space":
-            loads = measure_loads(server, folder, flags, options.loads, options.records)
+            loads = measure_loads(programs, folder, flags, options.loads, options.records)
             say(loads_text(loads))
             content["rows"] = [asdict(load) for load in loads]
         if options.only != "loads":
             flags += ["--txn.keep-versions", f"{KEEP_SECONDS}s"]
-            with new_cluster(server, folder / "space", flags) as client:
+            with new_cluster(programs, folder / "space", flags) as client:
                 space = measure_space(client, folder / "space")
             say(space_text(space))
             content["space"] = asdict(space)
-    if options.json:
-        write_atomically(options.json, json.dumps(content, indent=2) + "\n")
+    write_json(options.json, **content)
     return 0
 
 
 def measure_loads(
-    server: Path, folder: Path, flags: Sequence[str], count: int, records: int
+    programs: Path, folder: Path, flags: Sequence[str], count: int, records: int
 ) -> list[Load]:
     """Loads `count` files into a new cluster, whose stores have `flags`."""
     files = [folder / f"records-{number}.tsv" for number in range(count)]
     # Do this first, or the stores could catch up between the loads.
     for seed, file in enumerate(files, 1):
         write_records(file, records, seed)
-    with new_cluster(server, folder / "loads", flags) as client:
+    with new_cluster(programs, folder / "loads", flags) as client:
         return [measure_load(client, files[: number + 1], records) for number in range(count)]
 
 

@@ -1,20 +1,18 @@
 """./tinykv bench ycsb: measures go-ycsb's workloads A to F."""
 
 import contextlib
-import json
 from collections.abc import Iterator, Sequence
-from pathlib import Path
 from typing import Any
 
+from tinykv import install
 from tinykv.console import Failure, Step, say
-from tinykv.files import write_atomically
-from tinykv.flags import Parser, whole_number
+from tinykv.flags import Parser
 from tinykv.workspace import Workspace
 
-from tinykv import install
-from tests.clients.arena import STAGES, Arena, add_programs_flag, find_programs
+from tests.clients.arena import PROGRAMS, STAGES, Arena
 from tests.clients.ycsb import WORKLOADS, Table, without_errors
-from tests.harness import temporary_folder
+from tests.harness import find_programs, temporary_folder
+from .flags import parse_with_shared_flags, write_json
 
 ROW = (
     "{mode:<4}  {workload:<8}  {ops_per_second:12.0f}  {p50_ms:8.1f}  {p99_ms:8.1f}  {conflicts:9}"
@@ -27,22 +25,17 @@ def bench(workspace: Workspace, words: Sequence[str]) -> int:
         prog="./tinykv bench ycsb",
         description="Runs go-ycsb's workloads A to F on new clusters of three stores.",
     )
-    for flag, default, high, text in (
-        ("--records", 50_000, 10**9, "rows of 1 KB to load"),
-        ("--threads", 64, 10_000, "operations in flight"),
-        ("--connections", 4, 128, "connections to each store"),
-        ("--seconds", 10, 86_400, "duration of each workload"),
-    ):
-        kind = whole_number(flag, 1, high)
-        text = f"{text} (default: {default})"
-        parser.add_argument(flag, type=kind, default=default, metavar="N", help=text)
     parser.add_argument("--mode", choices=STAGES, help="only raw requests, or only transactions")
-    parser.add_argument("--json", type=Path, metavar="FILE", help="also write the rows to FILE")
-    add_programs_flag(parser)
-    options = parser.parse(words)
+    numbers = (
+        ("--records", 50_000, 1, 10**9, "rows of 1 KB to load"),
+        ("--threads", 64, 1, 10_000, "operations in flight"),
+        ("--connections", 4, 1, 128, "connections to each store"),
+        ("--seconds", 10, 1, 86_400, "duration of each workload"),
+    )
+    options = parse_with_shared_flags(parser, numbers, words)
     if options.records <= options.threads:
         parser.error("--records must be greater than --threads")
-    programs = find_programs(workspace, options.programs)
+    programs = find_programs(workspace, options.programs, PROGRAMS)
     try:
         with Step("installing go-ycsb"):
             program = install.go(workspace, "ycsb")
@@ -60,8 +53,7 @@ def bench(workspace: Workspace, words: Sequence[str]) -> int:
             for row in measure(mode, table, options.seconds):
                 rows.append(row)
                 say(ROW.format_map(row))
-    if options.json:
-        write_atomically(options.json, json.dumps({"rows": rows}, indent=2) + "\n")
+    write_json(options.json, rows=rows)
     return 0
 
 

@@ -20,20 +20,45 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from tinykv import build
 from tinykv.cluster import leader, plans, scheduled, server
 from tinykv.cluster.address import Address
-from tinykv.console import Failure
+from tinykv.console import Failure, UsageError
+from tinykv.flags import Parser
 from tinykv.ports import HOST, free_ports
+from tinykv.workspace import Workspace
 
 CTL = "tinykv-ctl"
 NODES = 3
-CLUSTER_ID = 1  # benchmarks/timestamp_bench.cc has the same number.
+CLUSTER_ID = 1
+PROGRAMS = (plans.SERVERS[plans.TRANSACTIONS], scheduled.PROGRAM, CTL)  # of the default cluster
 
 # The longest time to wait for something that usually takes a second or two.
 WAIT_SECONDS_MAX = 120.0
 POLL_SECONDS = 0.05
 
 Json = dict[str, Any]
+
+
+def add_programs_flag(parser: Parser) -> None:
+    """Adds the flag whose value find_programs() takes."""
+    text = f"use the servers, {CTL} and any load generator in DIR instead of building them"
+    parser.add_argument("--programs", type=Path, metavar="DIR", help=text)
+
+
+def find_programs(workspace: Workspace, folder: Path | None, names: Sequence[str]) -> Path:
+    """Returns the folder with these programs. Builds them unless the user has named a folder."""
+    if folder is not None:
+        return checked_folder("--programs", folder, names)
+    build.build(workspace, "release", names)
+    return workspace.program("release", CTL).parent
+
+
+def checked_folder(flag: str, folder: Path, programs: Sequence[str]) -> Path:
+    """Returns the absolute path of a folder. Errors: UsageError if it lacks one of `programs`."""
+    if missing := [name for name in programs if not (folder / name).is_file()]:
+        raise UsageError(f"{flag} {folder}: the folder lacks {', '.join(missing)}")
+    return folder.absolute()
 
 
 def wait_for[T](

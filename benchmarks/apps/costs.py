@@ -5,6 +5,7 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from contextlib import closing
 
+from tinykv.cluster import security
 from tinykv.console import Failure
 
 from tests.harness import WAIT_SECONDS_MAX, Cluster, Server
@@ -46,15 +47,18 @@ METRICS = {
 
 
 def counts_of(cluster: Cluster) -> dict[str, float]:
-    """Returns the sums over the stores since their start. An older store lacks some of them."""
+    """Returns the sums over the stores since their start."""
     return sum_metrics("".join(map(metrics_page, cluster.stores)))
 
 
 def metrics_page(server: Server) -> str:
     """Returns the answer to GET /metrics. Errors: Failure."""
     host, port = server.status.host, server.status.port
+    connection = http.client.HTTPConnection(host, port, timeout=WAIT_SECONDS_MAX)
+    if tls := security.credentials_of(list(map(str, server.flags)))[0]:
+        connection = http.client.HTTPSConnection(host, port, timeout=WAIT_SECONDS_MAX, context=tls)
     try:
-        with closing(http.client.HTTPConnection(host, port, WAIT_SECONDS_MAX)) as connection:
+        with closing(connection):
             connection.request("GET", "/metrics")
             return connection.getresponse().read().decode()
     except (OSError, http.client.HTTPException) as error:

@@ -91,7 +91,7 @@ def measure(job: Job, state: Path, delay_ms: int) -> tuple[float, list[Result]]:
         # The child has its own session, so that Ctrl-C does not interrupt it twice.
         child = subprocess.Popen(
             in_namespace(sys.executable, "-m", __name__, file),
-            env={**os.environ, "PYTHONPATH": str(here().tools)},
+            env={**os.environ, "PYTHONPATH": f"{here().tools}:{here().root}"},
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             text=True,

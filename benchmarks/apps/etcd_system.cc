@@ -1,9 +1,13 @@
 // In etcd, a transaction is two calls. The first reads all keys at one revision. The second writes,
 // if the keys that it changes still have their revisions. This is snapshot isolation.
+#include <grpcpp/create_channel.h>
+#include <grpcpp/generic/generic_stub.h>
+#include <grpcpp/impl/codegen/proto_utils.h>
+
+#include <chrono>
 #include <utility>
 
 #include "benchmarks/apps/system.h"
-#include "benchmarks/unary_client.h"
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "etcd_txn.pb.h"
@@ -11,14 +15,17 @@
 namespace tinykv::bench::apps {
 namespace {
 
-constexpr uint32_t kEtcdConnections = 4;
+using google::protobuf::MessageLite;
+using EtcdStub = grpc::TemplatedGenericStub<MessageLite, MessageLite>;
+
+constexpr int kEtcdConnections = 4;
+constexpr std::chrono::minutes kEtcdDeadline(1);
 constexpr char kRangePath[] = "/etcdserverpb.KV/Range";
 constexpr char kTxnPath[] = "/etcdserverpb.KV/Txn";
 
 class EtcdSession final : public Session {
  public:
-  EtcdSession(UnaryClient& client, uint32_t connection)
-      : client_(client), connection_(connection) {}
+  explicit EtcdSession(EtcdStub& stub) : stub_(stub) {}
 
   asio::awaitable<absl::Status> Commit(const Work& work) override {
     etcd::TxnResult read;
@@ -76,39 +83,51 @@ class EtcdSession final : public Session {
     co_return co_await Call(kRangePath, txn.success(0).range(), result);
   }
 
-  asio::awaitable<absl::Status> Call(const char* path, const google::protobuf::Message& request,
-                                     google::protobuf::Message& response) {
-    const auto start = [&](Answer done) {
-      client_.Call(connection_, path, request.SerializeAsString(), std::move(done));
+  asio::awaitable<absl::Status> Call(const char* path, const MessageLite& request,
+                                     MessageLite& response) {
+    grpc::ClientContext context;
+    context.set_deadline(std::chrono::system_clock::now() + kEtcdDeadline);
+    absl::AnyInvocable<void(grpc::Status)> resume;  // gRPC needs a callback that it can copy.
+    const auto start = [&](absl::AnyInvocable<void(grpc::Status)> done) {
+      resume = std::move(done);
+      stub_.UnaryCall(&context, path, {}, &request, &response, [&resume](grpc::Status status) {
+        std::exchange(resume, nullptr)(std::move(status));
+      });
     };
-    TKV_CO_ASSIGN_OR_RETURN(const std::string answer,
-                            co_await AwaitCallback<absl::StatusOr<std::string>>(start));
-    if (response.ParseFromString(answer)) co_return absl::OkStatus();
-    co_return Internal("etcd's answer is not the expected message");
+    const grpc::Status status = co_await AwaitCallback<grpc::Status>(start);
+    if (status.ok()) co_return absl::OkStatus();
+    co_return Internal("etcd has failed ", path, ": ", status.error_message());
   }
 
-  UnaryClient& client_;
-  const uint32_t connection_;
+  EtcdStub& stub_;
 };
 
 class EtcdSystem final : public System {
  public:
-  explicit EtcdSystem(std::unique_ptr<UnaryClient> client) : client_(std::move(client)) {}
+  explicit EtcdSystem(const std::string& address) {
+    for (int i = 0; i < kEtcdConnections; ++i) {
+      grpc::ChannelArguments arguments;
+      arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);  // The channel shares no connection.
+      arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+      arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);  // They cost time even if no call fails.
+      stubs_.emplace_back(
+          grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments));
+    }
+  }
 
   absl::StatusOr<std::unique_ptr<Session>> Connect() override {
-    return std::make_unique<EtcdSession>(*client_, sessions_++);
+    return std::make_unique<EtcdSession>(stubs_[sessions_++ % stubs_.size()]);
   }
 
  private:
-  const std::unique_ptr<UnaryClient> client_;
-  uint32_t sessions_ = 0;
+  std::vector<EtcdStub> stubs_;
+  size_t sessions_ = 0;
 };
 
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<System>> OpenEtcd(const Addresses& addresses) {
-  TKV_ASSIGN_OR_RETURN(auto client, UnaryClient::Connect(addresses[0], kEtcdConnections));
-  return std::make_unique<EtcdSystem>(std::move(client));
+  return std::make_unique<EtcdSystem>(addresses[0]);
 }
 
 }  // namespace tinykv::bench::apps

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <atomic>
 #include <exception>
+#include <functional>
+#include <future>
 #include <utility>
 
 #include "common/base/status.h"
@@ -27,6 +29,7 @@ struct Client {
   Duration end = {};  // After this time, a conflict ends a transaction.
   uint64_t commits = 0;
   uint64_t attempts = 0;
+  uint64_t refusals = 0;
   std::vector<uint32_t> latencies_us = {};
 };
 
@@ -46,13 +49,63 @@ asio::awaitable<absl::Status> Perform(Client& client, std::variant<Work, KeyRang
   }
 }
 
-void StartOperation(Client& client, std::variant<Work, KeyRange> operation,
-                    absl::AnyInvocable<void(const absl::Status&)> done) {
-  StartCoroutine(InlineExecutor(), Perform(client, std::move(operation)),
-                 [done = std::move(done)](std::exception_ptr error, absl::Status status) mutable {
-                   if (error != nullptr) std::rethrow_exception(error);
-                   done(status);
-                 });
+// A Step performs the next operation of a client. It returns false if the client has finished.
+using Step = std::function<asio::awaitable<absl::StatusOr<bool>>(Client& client)>;
+
+asio::awaitable<absl::Status> RepeatStep(Client& client, const Step& step,
+                                         std::atomic<bool>& has_failed) {
+  while (!has_failed) {
+    const absl::StatusOr<bool> goes_on = co_await step(client);
+    if (!goes_on.ok()) has_failed = true;
+    if (!goes_on.value_or(false)) co_return goes_on.status();
+  }
+  co_return absl::OkStatus();
+}
+
+// Runs all clients at the same time, until they have finished or one has failed.
+absl::Status RunClients(std::vector<Client>& clients, const Step& step) {
+  std::atomic<bool> has_failed = false;
+  std::vector<std::future<absl::Status>> results;
+  for (Client& client : clients) {
+    std::promise<absl::Status> result;
+    results.push_back(result.get_future());
+    auto end = [result = std::move(result)](std::exception_ptr error, absl::Status status) mutable {
+      if (error != nullptr) std::rethrow_exception(std::move(error));
+      result.set_value(std::move(status));
+    };
+    StartCoroutine(InlineExecutor(), RepeatStep(client, step, has_failed), std::move(end));
+  }
+  absl::Status status;
+  for (auto& result : results) status.Update(result.get());
+  return status;
+}
+
+bool IsRefusal(const absl::Status& status) {
+  const bool is_late = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
+  return is_late && !MayHaveCommitted(status);
+}
+
+RunResult SumUp(const std::vector<Client>& clients, Duration measured) {
+  RunResult result;
+  std::vector<uint32_t> latencies_us;
+  for (const Client& client : clients) {
+    result.commits += client.commits;
+    result.attempts += client.attempts;
+    result.refusals += client.refusals;
+    latencies_us.append_range(client.latencies_us);
+  }
+  if (latencies_us.empty()) return result;
+  std::ranges::sort(latencies_us);
+  const size_t count = latencies_us.size();
+  const auto percentile_ms = [&](size_t percent) {
+    const uint32_t latency_us = latencies_us[(count - 1) * percent / 100];
+    return latency_us / 1000.0;
+  };
+  result.operations_per_second =
+      static_cast<double>(count) / std::chrono::duration<double>(measured).count();
+  result.p50_ms = percentile_ms(50);
+  result.p99_ms = percentile_ms(99);
+  return result;
 }
 
 }  // namespace
@@ -78,20 +131,19 @@ absl::Status Generator::Load(const Workload& workload) {
   const Records records = workload.InitialRecords();
   if (records.empty()) return absl::OkStatus();
   std::atomic<size_t> next = 0;
-  const auto start = [&](uint32_t slot, Done done) {
+  const Step step = [&](Client& client) -> asio::awaitable<absl::StatusOr<bool>> {
     const size_t first = next.fetch_add(kLoadRecords);
+    if (first >= records.size()) co_return false;
     const size_t end = std::min(first + kLoadRecords, records.size());
-    const auto compute = [&records, first, end](const Values&) {
+    Work work;
+    work.compute = [&records, first, end](const Values&) {
       return Writes{.inserts = Records(records.data() + first, records.data() + end)};
     };
-    StartOperation(clients[slot], Work{.compute = compute},
-                   [done = std::move(done)](const absl::Status& status) mutable {
-                     done(status.ok() ? "" : status.ToString());
-                   });
+    TKV_CO_RETURN_IF_ERROR(co_await Perform(client, std::move(work)));
+    co_return true;
   };
-  const uint64_t calls = (records.size() + kLoadRecords - 1) / kLoadRecords;
-  const LoadResult all = RunLoad({.in_flight = kLoadClients, .calls = calls}, SystemClock(), start);
-  return all.errors == 0 ? system_.FinishLoad() : Internal(all.first_error);
+  TKV_RETURN_IF_ERROR(RunClients(clients, step));
+  return system_.FinishLoad();
 }
 
 absl::StatusOr<RunResult> Generator::Run(const Workload& workload, RunTimes times) {
@@ -103,44 +155,24 @@ absl::StatusOr<RunResult> Generator::Run(const Workload& workload, RunTimes time
   std::vector<Client> clients;
   for (const auto& session : sessions_) clients.push_back({*session, *timers_, seeds_.Fork(), end});
   timeline_ = std::vector<std::atomic<uint32_t>>((end - first) / kTimelineInterval);
-  std::atomic<bool> has_failed = false;
-  std::atomic<uint64_t> refusals = 0;
-  const auto start = [&](uint32_t slot, Done done) {
-    auto note = [&, slot, began = clock.Now(),
-                 done = std::move(done)](const absl::Status& status) mutable {
-      const Duration now = clock.Now();
-      if (status.ok() && now >= begin && now < end) {
-        clients[slot].latencies_us.push_back((now - began) / std::chrono::microseconds(1));
-      }
+  const Step step = [&](Client& client) -> asio::awaitable<absl::StatusOr<bool>> {
+    const Duration began = clock.Now();
+    const absl::Status status = co_await Perform(client, workload.Next(client.random));
+    const Duration now = clock.Now();
+    if (status.ok() && now < end) {
+      if (now >= begin) client.latencies_us.push_back((now - began) / std::chrono::microseconds(1));
       const size_t interval = (now - first) / kTimelineInterval;
-      if (status.ok() && interval < timeline_.size()) ++timeline_[interval];
-      if (status.ok() || absl::IsAborted(status)) return done("");
-      const bool is_late = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
-      if (tolerates_refusals_ && is_late && !MayHaveCommitted(status)) {
-        ++refusals;
-        return done("");
-      }
-      has_failed = true;
-      done(status.ToString());
-    };
-    StartOperation(clients[slot], workload.Next(clients[slot].random), std::move(note));
+      if (interval < timeline_.size()) ++timeline_[interval];
+    } else if (tolerates_refusals_ && IsRefusal(status)) {
+      ++client.refusals;
+    } else if (!status.ok() && !absl::IsAborted(status)) {
+      co_return status;
+    }
+    co_return now < end;
   };
-  const LoadResult all = RunLoad({.in_flight = static_cast<uint32_t>(clients.size()),
-                                  .duration = Duration::zero(),
-                                  .goes_on = [&] { return !has_failed && clock.Now() < end; }},
-                                 clock, start);
-  if (all.errors > 0) return Internal(all.first_error);
-  RunResult result = {.refusals = refusals};
-  LoadResult& measured = result.measured;
-  for (const Client& client : clients) {
-    result.commits += client.commits;
-    result.attempts += client.attempts;
-    std::ranges::copy(client.latencies_us, std::back_inserter(measured.latencies_us));
-  }
+  TKV_RETURN_IF_ERROR(RunClients(clients, step));
+  const RunResult result = SumUp(clients, times.measured);
   commits_[&workload] += result.commits;
-  std::ranges::sort(measured.latencies_us);
-  measured.operations = measured.latencies_us.size();
-  measured.seconds = std::chrono::duration<double>(times.measured).count();
   return result;
 }
 

@@ -12,7 +12,6 @@
 
 #include "benchmarks/apps/system.h"
 #include "benchmarks/apps/workload.h"
-#include "benchmarks/load.h"
 #include "common/env/executor.h"
 
 namespace tinykv::bench::apps {
@@ -25,7 +24,10 @@ struct RunTimes {
 inline constexpr Duration kTimelineInterval = std::chrono::milliseconds(10);
 
 struct RunResult {
-  LoadResult measured = {};  // has the operations that have ended in the measured time
+  // These numbers cover the operations that have ended in the measured time.
+  double operations_per_second = 0;
+  double p50_ms = 0;
+  double p99_ms = 0;
   // These numbers cover the whole run, like the processor time and the counters of the servers.
   uint64_t commits = 0;
   uint64_t attempts = 0;

@@ -17,7 +17,7 @@ from .job import Job
 from .quotas import Quotas
 from .report import Line
 from .rounds import default_cluster, under_load
-from .subjects import INTERVALS_PER_SECOND, Generated
+from .subjects import INTERVALS_PER_SECOND, Subject
 
 IDLE_PREFIX = "idle/"  # The keys of all workloads come before it.
 IDLE_ROWS = 100  # in each idle region
@@ -92,7 +92,7 @@ def add_idle_data(cluster: Cluster, regions: int) -> None:
 
 
 def measure_step(
-    plan: Plan, stores: int, cluster: Cluster, subject: Generated, quotas: Quotas
+    plan: Plan, stores: int, cluster: Cluster, subject: Subject, quotas: Quotas
 ) -> Line:
     """Starts the load and the missing stores, and measures the last third of the step."""
     seconds, clients = plan.job.seconds, stores * plan.clients_per_store
@@ -134,7 +134,7 @@ def measure_step(
     return line | course(subject.timeline())
 
 
-def read(cluster: Cluster, subject: Generated) -> Reading:
+def read(cluster: Cluster, subject: Subject) -> Reading:
     """Returns the present counters."""
     now, seconds = time.monotonic(), seconds_by_family([subject.pid, *pids_of(cluster.servers)])
     page = costs.metrics_page(cluster.schedulers[0])

@@ -4,15 +4,17 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from ..scale import SLOWEST_RATIO_MIN
+from tests.harness import PROGRAMS
 
 GENERATOR = "app-bench"
+ALL_PROGRAMS = (*PROGRAMS, GENERATOR)
 
 OURS = "tinykv"
-POSTGRES, MONGODB, ETCD = PEERS = ("postgres", "mongodb", "etcd")
+POSTGRES, ETCD = PEERS = ("postgres", "etcd")
+RAW = "raw"  # app-bench's name for TinyKV without transactions
 OLDER = "older"
-FIRST_LOAD = "first"
-SNAPSHOT = "snapshot"  # TinyKV at its default level
+SNAPSHOT = "snapshot"  # TinyKV with snapshot isolation
+PLAIN = "plain"  # TinyKV without TLS
 UNSPLIT = "unsplit"  # TinyKV with one region. Its target limits the ratio of the stores' time.
 
 
@@ -22,21 +24,18 @@ class Row:
 
     text: str
     targets: Mapping[str, float | None]
-    workload: str = ""  # of app-bench
+    workload: str  # of app-bench
     clients: Sequence[int] = (1,)  # Each system gets the best of these, or of their neighbours.
-    compares_latency: bool = False  # Otherwise it compares rates.
     locks: bool = False  # TinyKV reads the keys that it changes with GetManyForUpdate().
     processes: int = 1  # The clients are divided among this many generators.
     warehouses: int | None = None  # replaces those of the job
 
 
 ROWS = {
-    "row": Row(
-        "read, write and commit one row, one at a time", {POSTGRES: 1, MONGODB: 1, ETCD: 2}, "rows"
-    ),
+    "row": Row("read, write and commit one row, one at a time", {POSTGRES: 1, ETCD: 2}, "rows"),
     "rows": Row(
         "the same, each system at its best concurrency",
-        {POSTGRES: 4, MONGODB: 1, ETCD: 3},
+        {POSTGRES: 4, ETCD: 3},
         "rows",
         (16, 64, 256, 1024),
     ),
@@ -46,17 +45,12 @@ ROWS = {
         "orders",
         (4, 16, 64, 256),
     ),
-    "transfer": Row(
-        "a transfer between two regions, one at a time", {OLDER: 0.6}, compares_latency=True
-    ),
-    "accounts": Row("64 clients of client-go on 8 accounts, pessimistic", {OLDER: 3}, "", (64,)),
     "scan": Row(
         "scans of 1,000 rows on one server, at the best concurrency",
         {POSTGRES: 1.2},
         "scans",
         (1, 4, 16),
     ),
-    "loads": Row("the slowest of ten large loads", {FIRST_LOAD: SLOWEST_RATIO_MIN}),
 }
 SERIALIZABLE_ROWS = {
     f"{name}-serializable": Row(
@@ -116,7 +110,15 @@ TABLE_ROWS = {
         (32,),
     )
 }
-ROWS |= REGION_ROWS | TABLE_ROWS | SLOW_SYNC_ROWS
+RAW_ROWS = {
+    f"raw-{name}": Row(f"raw {name}, at the best concurrency", {ETCD: None}, name, (16, 128))
+    for name in ("puts", "gets")
+}
+TLS_ROWS = {
+    f"{name}-tls": replace(like(name, "with mutual TLS and roles"), targets={PLAIN: None})
+    for name in ("row", "rows")
+}
+ROWS |= REGION_ROWS | TABLE_ROWS | SLOW_SYNC_ROWS | RAW_ROWS | TLS_ROWS
 
 
 @dataclass(frozen=True)
@@ -127,22 +129,20 @@ class Job:
     generator: Path
     programs: Path  # the folder with our servers
     others: Mapping[str, Path]  # the program of each peer, and the folder of OLDER
-    client_go: Sequence[str | Path]
     seconds: int
     rounds: int | None  # None for as many as a row needs (see rounds.turns)
     clients_max: int
     keys: int
     warehouses: int
-    records: int
     concurrency: int | None = None  # replaces the search for the best number of clients
-    older_generator: Path | None = None  # has the client library of OLDER
+    older_generator: Path | None = None  # has the client library of OLDER; None for ours
 
     def builds(self) -> dict[str, Job]:
-        """Returns a job with the programs of each TinyKV that app-bench can measure."""
-        if self.older_generator is None:
+        """Returns a job with the programs of each build of TinyKV."""
+        if OLDER not in self.others:
             return {OURS: self}
-        older = replace(self, generator=self.older_generator, programs=self.others[OLDER])
-        return {OURS: self, OLDER: older}
+        generator = self.older_generator or self.generator
+        return {OURS: self, OLDER: replace(self, generator=generator, programs=self.others[OLDER])}
 
 
 @dataclass(frozen=True)

@@ -16,6 +16,7 @@
 #include <CLI/CLI.hpp>
 #include <iostream>
 #include <map>
+#include <ranges>
 #include <sstream>
 #include <string>
 
@@ -36,6 +37,7 @@ struct GeneratorFlags {
   uint32_t rows = 0;
   uint32_t warehouses = 0;
   uint64_t seed = 1;
+  TlsFiles tls;
 };
 
 absl::StatusOr<std::string> AnswerLine(const std::string& line, System& system,
@@ -90,21 +92,27 @@ absl::StatusOr<std::string> AnswerLine(const std::string& line, System& system,
       const RunResult result,
       generator.Run(workload, {.warm_up = std::chrono::milliseconds(warm_up_ms),
                                .measured = std::chrono::milliseconds(measured_ms)}));
-  const LoadResult& measured = result.measured;
-  return Concat(measured.OperationsPerSecond(), ' ', measured.LatencyMs(0.5), ' ',
-                measured.LatencyMs(0.99), ' ', result.commits, ' ', result.attempts, ' ',
-                result.refusals);
+  return Concat(result.operations_per_second, ' ', result.p50_ms, ' ', result.p99_ms, ' ',
+                result.commits, ' ', result.attempts, ' ', result.refusals);
+}
+
+absl::StatusOr<std::unique_ptr<System>> OpenSystem(const GeneratorFlags& flags) {
+  if (flags.system == "postgres") return OpenPostgres(flags.addresses);
+  if (flags.system == "etcd") return OpenEtcd(flags.addresses);
+  ClientOptions options = {.address = flags.addresses | std::views::join_with(',') |
+                                      std::ranges::to<std::string>()};
+  if (flags.tls != TlsFiles{}) {
+    TKV_ASSIGN_OR_RETURN(options.credentials, Credentials::Load(flags.tls));
+  }
+  return flags.system == "raw" ? OpenRawKeys(options) : OpenTinyKv(options);
 }
 
 absl::Status AnswerLines(const GeneratorFlags& flags) {
-  const std::map<std::string, decltype(&OpenTinyKv)> systems = {{"tinykv", OpenTinyKv},
-                                                                {"postgres", OpenPostgres},
-                                                                {"mongodb", OpenMongoDb},
-                                                                {"etcd", OpenEtcd}};
-  if (!systems.contains(flags.system)) return InvalidArgument("unknown system ", flags.system);
-  TKV_ASSIGN_OR_RETURN(const auto system, systems.at(flags.system)(flags.addresses));
+  TKV_ASSIGN_OR_RETURN(const auto system, OpenSystem(flags));
   Workloads workloads;
   workloads["rows"] = RowUpdates(flags.rows);
+  workloads["puts"] = RowPuts(flags.rows);
+  workloads["gets"] = RowGets(flags.rows);
   workloads["scans"] = RowScans(flags.rows);
   workloads["reads"] = SkewedReads(flags.rows);
   workloads["inserts"] = RowInserts();
@@ -128,11 +136,16 @@ int RunAppBench(int argc, char** argv) {
   app.require_subcommand(1);
   GeneratorFlags flags;
   CLI::App* generate = app.add_subcommand("generate", "run the commands of standard input");
-  generate->add_option("system", flags.system, "tinykv, postgres, mongodb or etcd")->required();
+  generate->add_option("system", flags.system, "raw is TinyKV without transactions")
+      ->required()
+      ->check(CLI::IsMember({"tinykv", "raw", "postgres", "etcd"}));
   generate->add_option("addresses", flags.addresses, "all servers, the leader first")->required();
   generate->add_option("--rows", flags.rows)->required()->check(CLI::Range(kScanRows, 10'000'000U));
   generate->add_option("--warehouses", flags.warehouses)->required()->check(CLI::Range(1, 1000));
   generate->add_option("--seed", flags.seed, "must differ between the generators of one system");
+  generate->add_option("--tls-ca", flags.tls.ca, "connect to TinyKV with TLS");
+  generate->add_option("--tls-certificate", flags.tls.certificate);
+  generate->add_option("--tls-key", flags.tls.key);
   std::string device;
   int delay_ms = 0;
   CLI::App* delay = app.add_subcommand("delay", "delay the packets of a TUN device");

@@ -1,7 +1,6 @@
 """./tinykv bench overload: measures the rate and the latency against the number of clients."""
 
 import argparse
-import json
 import time
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
@@ -9,22 +8,15 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from tinykv.console import Failure, Step, say
-from tinykv.files import write_atomically
 from tinykv.flags import Parser
 from tinykv.workspace import Workspace
 
-from tests.harness import temporary_folder
+from tests.harness import checked_folder, find_programs, temporary_folder
+from ..flags import names, parse_with_shared_flags, write_json
 from . import peers
-from .flags import (
-    allow_many_sockets,
-    build_programs,
-    checked_folder,
-    names,
-    parse_with_shared_flags,
-)
-from .job import GENERATOR, OURS, POSTGRES, Job, Sample
+from .job import ALL_PROGRAMS, GENERATOR, OURS, POSTGRES, Job, Sample
 from .rounds import default_cluster, under_load
-from .subjects import Generated
+from .subjects import Subject
 
 WORKLOADS = {
     "inserts": "transactions that insert 100 rows",
@@ -77,10 +69,10 @@ def bench(workspace: Workspace, words: Sequence[str]) -> int:
     options = parse(words)
     older = options.older and checked_folder("--older", options.older, [GENERATOR]) / GENERATOR
     others = {POSTGRES: peers.find(POSTGRES)} if options.against else {}
-    programs = options.programs or build_programs(workspace)
-    allow_many_sockets()
-    sizes = {"keys": 100_000, "warehouses": 16, "records": 0, "clients_max": options.clients_max}
-    job = Job((), programs / GENERATOR, programs, others, (), options.seconds, 1, **sizes)
+    programs = find_programs(workspace, options.programs, ALL_PROGRAMS)
+    peers.allow_many_sockets()
+    sizes = {"keys": 100_000, "warehouses": 16, "clients_max": options.clients_max}
+    job = Job((), programs / GENERATOR, programs, others, options.seconds, 1, **sizes)
     jobs = {OURS: job, **dict.fromkeys(others, job)}
     if older:
         jobs[OLDER_LIBRARY] = replace(job, generator=older)
@@ -89,8 +81,7 @@ def bench(workspace: Workspace, words: Sequence[str]) -> int:
         curves = {name: measure(workspace, name, own, workload) for name, own in jobs.items()}
         say("\n".join(["", f"{workload}: {WORKLOADS[workload]}", *plot(curves), ""]))
         rows += [row for name, curve in curves.items() for row in rows_of(workload, name, curve)]
-    if options.json:
-        write_atomically(options.json, json.dumps({"rows": rows}, indent=2) + "\n")
+    write_json(options.json, rows=rows)
     return 0
 
 
@@ -102,7 +93,7 @@ def measure(workspace: Workspace, name: str, job: Job, workload: str) -> Curve:
         if name == POSTGRES:
             job = replace(job, clients_max=min(job.clients_max, POSTGRES_CLIENTS_MAX))
             servers = peers.start(name, job.others[name], folder, stack, job.clients_max)
-            subject = Generated(job, name, servers, folder, stack)
+            subject = Subject(job, name, servers, folder, stack)
         else:
             subject = under_load(job, default_cluster(job.programs, folder, stack), stack)
         try:
@@ -118,7 +109,7 @@ def measure(workspace: Workspace, name: str, job: Job, workload: str) -> Curve:
     return curve
 
 
-def climb(subject: Generated, job: Job, workload: str, curve: Curve) -> None:
+def climb(subject: Subject, job: Job, workload: str, curve: Curve) -> None:
     """Adds the samples of the ladder and of the overloads to `curve`."""
     for clients in sorted({min(step, job.clients_max) for step in LADDER}):
         curve.samples.append(subject.measure(workload, clients, job.seconds / 4, ()))

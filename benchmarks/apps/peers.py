@@ -1,7 +1,7 @@
 """Finds and starts the other databases. Each syncs a commit on a majority before it answers."""
 
+import resource
 import shutil
-import socket
 from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
@@ -9,13 +9,12 @@ from pathlib import Path
 from tinykv.console import Failure
 from tinykv.process import output_of, version_of
 
-from tests.harness import NODES, Cluster, Server, free_addresses, pids_of
-from .. import etcd, postgres
-from .job import ETCD, MONGODB, POSTGRES
+from tests.harness import NODES, Cluster, free_addresses, pids_of
+from . import etcd, postgres
+from .job import ETCD, POSTGRES
 
-PROGRAMS = {POSTGRES: "postgres", MONGODB: "mongod", ETCD: "etcd"}
-VERSIONS_MIN = {POSTGRES: 14, MONGODB: 7, ETCD: 3}
-PACKAGES = {POSTGRES: "postgresql", MONGODB: "mongodb", ETCD: "etcd"}
+VERSIONS_MIN = {POSTGRES: 14, ETCD: 3}
+PACKAGES = {POSTGRES: "postgresql", ETCD: "etcd"}
 
 # These follow the manual's chapters "Server Configuration" and "WAL Configuration". The data fits
 # into the buffers, and a run causes no checkpoint.
@@ -41,21 +40,6 @@ POSTGRES_SETTINGS = {
 }
 SPARE_CONNECTIONS = 100  # A standby needs at least as many as initdb has chosen.
 
-# The production notes ask for a smaller cache if servers share a machine. Diagnostics, the log of
-# slow operations and compression would only cost processor time.
-MONGODB_FLAGS = (
-    "--replSet=bench",
-    "--wiredTigerCacheSizeGB=1",
-    "--oplogSize=2048",
-    "--networkMessageCompressors=disabled",
-    "--setParameter=diagnosticDataCollectionEnabled=false",
-    "--slowms=60000",
-    "--quiet",
-    "--nounixsocket",
-)
-# The manual's page on TCMalloc recommends this.
-PROCESSOR_CACHES = {"GLIBC_TUNABLES": "glibc.pthread.rseq=0"}
-
 
 @dataclass(frozen=True)
 class Servers:
@@ -68,24 +52,30 @@ class Servers:
 
 def find(name: str) -> Path:
     """Returns the server of a peer, preferably from $PATH. Errors: Failure with the remedy."""
-    found: str | Path | None = shutil.which(PROGRAMS[name])
+    found: str | Path | None = shutil.which(name)
     if found is None and name == ETCD:
         return etcd.install()
     if found is None and name == POSTGRES and (folders := postgres.installed(postgres.PROGRAMS)):
-        found = folders[-1] / PROGRAMS[name]
+        found = folders[-1] / name
     if found is None or version_of(found, "--version") < (VERSIONS_MIN[name],):
         raise Failure(
-            f"PATH has no {PROGRAMS[name]} of version {VERSIONS_MIN[name]} or later; install it, "
+            f"PATH has no {name} of version {VERSIONS_MIN[name]} or later; install it, "
             f"for example conda-forge's package {PACKAGES[name]}"
         )
     return Path(found).resolve()
+
+
+def allow_many_sockets() -> None:
+    """Raises the limit of open files, because each client of PostgreSQL needs a socket."""
+    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
 
 
 def start(name: str, program: Path, folder: Path, stack: ExitStack, clients: int) -> Servers:
     """Starts three servers of a peer in `folder`. `stack` ends them."""
     if name == POSTGRES:
         return start_postgres(program, folder, stack, clients, NODES)
-    return (start_mongodb if name == MONGODB else start_etcd)(program, folder, stack)
+    return start_etcd(program, folder, stack)
 
 
 def start_postgres(
@@ -112,31 +102,6 @@ def start_postgres(
         )
         pids.append(child.pid)
     return Servers(list(map(str, addresses)), pids)
-
-
-def start_mongodb(program: Path, folder: Path, stack: ExitStack) -> Servers:
-    """Starts the members of a replica set, and waits until they listen. app-bench initiates it."""
-    cluster = Cluster(program.parent, folder, stack)
-    nodes = [cluster.add_server(f"mongodb-{n + 1}", program.name) for n in range(NODES)]
-    for node in nodes:
-        node.data.mkdir()
-        listen = [f"--bind_ip={node.status.host}", f"--port={node.status.port}"]
-        node.flags = [f"--dbpath={node.data}", *listen, *MONGODB_FLAGS]
-        node.env = PROCESSOR_CACHES if allows_processor_caches() else {}
-        node.spawn()
-    cluster.ctl.until("MongoDB listens", lambda: all(map(listens, nodes)))
-    return Servers([str(node.status) for node in nodes], pids_of(nodes))
-
-
-def allows_processor_caches() -> bool:
-    """Returns whether MongoDB supports its allocator's per-CPU caches on this kernel."""
-    return version_of("uname", "-r") < (6, 19)  # See MongoDB's issue SERVER-121912.
-
-
-def listens(node: Server) -> bool:
-    """Returns whether a server accepts connections."""
-    with socket.socket() as probe:
-        return probe.connect_ex((node.status.host, node.status.port)) == 0
 
 
 def start_etcd(program: Path, folder: Path, stack: ExitStack) -> Servers:

@@ -66,12 +66,11 @@ def lines_of(result: Result) -> list[Line]:
             line |= summary(theirs) | cost_ratio("processor_ratio", ours, theirs, costs.PROCESSOR)
             line |= cost_ratio("server_ratio", ours, theirs, costs.BUSIEST, costs.OTHER_SERVERS)
             line |= cost_ratio("busiest_ratio", theirs, ours, costs.BUSIEST)
-        field = "p50_ms" if row.compares_latency else "ops_per_second"
         # A round in which the other system has finished nothing has no ratio.
         if ratios := [
-            getattr(one, field) / getattr(their, field)
+            one.ops_per_second / their.ops_per_second
             for one, their in zip(ours, theirs, strict=False)
-            if getattr(their, field)
+            if their.ops_per_second
         ]:
             ratio = statistics.median(ratios)
             line |= {"ratio": ratio, "round_ratios": ratios, "verdict": "no target"}
@@ -79,8 +78,7 @@ def lines_of(result: Result) -> list[Line]:
             if target is not None and other == UNSPLIT:
                 line["verdict"] = verdict(line.get("server_ratio", math.inf) <= target)
             elif target is not None:
-                is_met = ratio <= target if row.compares_latency else ratio >= target
-                line["verdict"] = verdict(is_met)
+                line["verdict"] = verdict(ratio >= target)
         lines.append(line)
     return lines
 
@@ -148,9 +146,7 @@ def table(results: Sequence[Result]) -> str:
             for title, field, form in COLUMNS:
                 cells.append((format(line[field], form) if field in line else "").rjust(len(title)))
             if line.get("target") is not None:
-                bound = "p50 at most" if row.compares_latency else "at least"
-                if line["subject"] == UNSPLIT:
-                    bound = "server ratio at most"
+                bound = "server ratio at most" if line["subject"] == UNSPLIT else "at least"
                 cells.append(f"{bound} {line['target']}: {line['verdict']}")
             else:
                 cells.append(line.get("verdict", ""))

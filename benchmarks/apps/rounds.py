@@ -9,21 +9,20 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
-from tinykv.cluster import plans, scheduled
+from tinykv.cluster import plans
 from tinykv.console import Step, say
-from tinykv.process import capture
 
 from tests.clients.arena import Arena
 from tests.harness import Cluster, pids_of, temporary_folder
-from .. import scale
 from . import peers, report, syncs
 from .job import (
-    CLIENT_ROWS,
-    FIRST_LOAD,
     OLDER,
     OURS,
     PEERS,
+    PLAIN,
     POSTGRES,
+    RAW,
+    RAW_ROWS,
     REGION_ROWS,
     REGIONS,
     ROWS,
@@ -31,16 +30,14 @@ from .job import (
     SLOW_SYNC_ROWS,
     SNAPSHOT,
     TABLE_ROWS,
+    TLS_ROWS,
     UNSPLIT,
-    WAREHOUSE_ROWS,
     Job,
     Result,
     Sample,
 )
-from .subjects import Accounts, AtSnapshotLevel, Generated, Subject, Transfers
+from .subjects import Subject
 
-LOADS = 10
-LOAD_FLAGS = ("--memory-bytes", "400MiB")  # The data must outgrow the memory.
 # The orders outgrow a region in a row's time. A split would change what its rounds measure.
 LARGE_REGIONS = ("--cluster.region-bytes", "16GiB")
 # A row can take longer than the scheduler waits before it merges small regions.
@@ -91,20 +88,20 @@ def is_precise(result: Result) -> bool:
     )
 
 
-def default_cluster(programs: Path, folder: Path, stack: ExitStack, *store_flags: str) -> Arena:
-    """Starts a cluster, and waits until it has all its copies and features."""
-    can_merge = NO_MERGES[0] in capture([programs / scheduled.PROGRAM, "--help"])[1]
-    flags = NO_MERGES if can_merge else ()  # Release 0.2 would refuse the flag.
-    arena = Arena(programs, "txn", folder, stack, store_flags=store_flags, scheduler_flags=flags)
+def default_cluster(
+    programs: Path, folder: Path, stack: ExitStack, *flags: str, tls: bool = False
+) -> Arena:
+    """Starts a cluster whose stores have `flags`. Waits until it has all copies and features."""
+    arena = Arena(programs, "txn", folder, stack, tls, store_flags=flags, scheduler_flags=NO_MERGES)
     arena.wait_until_settled()
     return arena
 
 
-def under_load(job: Job, cluster: Cluster, stack: ExitStack) -> Generated:
+def under_load(job: Job, cluster: Cluster, stack: ExitStack, system: str = OURS) -> Subject:
     """Starts the generator of a job for one of our clusters."""
     addresses = [store.address for store in cluster.stores]
     servers = peers.Servers(addresses, pids_of(cluster.servers), cluster)
-    return Generated(job, OURS, servers, cluster.folder, stack)
+    return Subject(job, system, servers, cluster.folder, stack)
 
 
 def warehouse_boundaries(warehouses: int) -> list[str]:
@@ -124,24 +121,15 @@ class Rounds:
 
     def run(self) -> list[Result]:
         """Returns the results of all rows. Leaves no server and no data."""
+        special = {"scan": self._single_servers} | dict.fromkeys(SLOW_SYNC_ROWS, self._slow_syncs)
         results = []
-        for names, measure in (
-            (("row", "rows", "orders", *WAREHOUSE_ROWS), self._clusters),
-            (tuple(SERIALIZABLE_ROWS), self._clusters),
-            (("transfer", "accounts"), self._versions),
-            (("scan",), self._single_servers),
-            (("loads",), self._loads),
-            (tuple(CLIENT_ROWS), self._clusters),
-            ((*REGION_ROWS, *TABLE_ROWS), self._clusters),
-            (tuple(SLOW_SYNC_ROWS), self._slow_syncs),
-        ):
-            # Each row gets new servers, so that its result does not depend on the other rows.
-            for name in (name for name in names if name in self.job.rows):
-                with ExitStack() as stack:
-                    folder = temporary_folder(self.state, stack)
-                    sync_ms = syncs.sync_ms(folder)
-                    result = measure(name, folder, stack)
-                    results.append(replace(result, sync_ms=result.sync_ms or sync_ms))
+        # Each row gets new servers, so that its result does not depend on the other rows.
+        for name in (name for name in ROWS if name in self.job.rows):
+            with ExitStack() as stack:
+                folder = temporary_folder(self.state, stack)
+                sync_ms = syncs.sync_ms(folder)
+                result = special.get(name, self._clusters)(name, folder, stack)
+                results.append(replace(result, sync_ms=result.sync_ms or sync_ms))
         return results
 
     def _clusters(
@@ -152,28 +140,29 @@ class Rounds:
         environment: Callable[[str], AbstractContextManager[object]] = nullcontext,
     ) -> Result:
         job = replace(self.job, warehouses=ROWS[name].warehouses or self.job.warehouses)
+        if name in RAW_ROWS:  # The generator of release 1.2.0 has no raw keys.
+            job = replace(job, older_generator=None)
         arenas, subjects = {}, {}
         builds, flags = job.builds(), list(LARGE_REGIONS)
         boundaries = warehouse_boundaries(job.warehouses) if name in REGION_ROWS else []
         if name in TABLE_ROWS:
             builds[UNSPLIT], boundaries = job, list(TABLE_BOUNDARIES)
             flags += NO_SPLITS_BY_LOAD
+        if name in TLS_ROWS:
+            builds = {OURS: job, PLAIN: job}
         for build, own in builds.items():
+            tls = name in TLS_ROWS and build != PLAIN
             with Step(f"starting {build}"), environment(build):
-                arenas[build] = default_cluster(own.programs, folder / build, stack, *flags)
+                arena = default_cluster(own.programs, folder / build, stack, *flags, tls=tls)
                 for key in boundaries if build != UNSPLIT else ():
-                    arenas[build].split(key)
-                subjects[build] = under_load(own, arenas[build], stack)
+                    arena.split(key)
+                arenas[build] = arena
+                subjects[build] = under_load(own, arena, stack, RAW if name in RAW_ROWS else OURS)
         for peer in (peer for peer in PEERS if peer in job.others and peer in ROWS[name].targets):
             with Step(f"starting {peer}"), environment(peer):
                 servers = peers.start(peer, job.others[peer], folder, stack, job.clients_max)
-                subjects[peer] = Generated(job, peer, servers, folder, stack)
-        measured: dict[str, Subject] = dict(subjects)
-        if name in SERIALIZABLE_ROWS:
-            for subject in subjects.values():
-                subject.set_serializable(True)
-            measured[SNAPSHOT] = AtSnapshotLevel(subjects[OURS])
-        return self._row(name, measured, lambda: len(arenas[OURS].ctl.regions()))
+                subjects[peer] = Subject(job, peer, servers, folder, stack)
+        return self._row(name, subjects, lambda: len(arenas[OURS].ctl.regions()))
 
     def _slow_syncs(self, name: str, folder: Path, stack: ExitStack) -> Result:
         slow = syncs.SlowSyncs(folder)
@@ -185,20 +174,6 @@ class Rounds:
             say(f"{system} has made {slow.check(system, 2 * int(commits)):,} slow syncs")
         return replace(result, sync_ms=sync_ms)
 
-    def _versions(self, name: str, folder: Path, stack: ExitStack) -> Result:
-        builds = {OURS: self.job.programs}
-        if OLDER in self.job.others:
-            builds[OLDER] = self.job.others[OLDER]
-        arenas = {}
-        for build, programs in builds.items():
-            with Step(f"starting {build}"):
-                arenas[build] = default_cluster(programs, folder / build, stack)
-        subjects = {
-            build: Accounts(self.job, arena) if name == "accounts" else Transfers(arena, stack)
-            for build, arena in arenas.items()
-        }
-        return self._row(name, subjects, lambda: len(arenas[OURS].ctl.regions()))
-
     def _single_servers(self, name: str, folder: Path, stack: ExitStack) -> Result:
         job, subjects = self.job, {}
         for build, own in job.builds().items():
@@ -209,16 +184,8 @@ class Rounds:
         if program := job.others.get(POSTGRES):
             with Step(f"starting one server of {POSTGRES}"):
                 servers = peers.start_postgres(program, folder, stack, job.clients_max, 1)
-                subjects[POSTGRES] = Generated(job, POSTGRES, servers, folder, stack)
+                subjects[POSTGRES] = Subject(job, POSTGRES, servers, folder, stack)
         return self._row(name, subjects, lambda: 1)
-
-    def _loads(self, name: str, folder: Path, _stack: ExitStack) -> Result:
-        server = self.job.programs / plans.SERVERS[4]
-        loads = scale.measure_loads(server, folder, LOAD_FLAGS, LOADS, self.job.records)
-        say(scale.loads_table(loads))
-        rates = [load.records_per_second for load in loads]
-        samples = {OURS: [Sample(1, min(rates))], FIRST_LOAD: [Sample(1, rates[0])]}
-        return Result(name, self.delay_ms, samples, loads[-1].regions)
 
     def _row(
         self, name: str, subjects: Mapping[str, Subject], regions: Callable[[], int]
@@ -245,25 +212,29 @@ class Rounds:
     def _samples(self, name: str, subjects: Mapping[str, Subject]) -> dict[str, list[Sample]]:
         row, job = ROWS[name], self.job
         ladder = (job.concurrency,) if job.concurrency and len(row.clients) > 1 else row.clients
+        measures = {key: subject.measure for key, subject in subjects.items()}
         for subject in subjects.values():
             subject.choose(row)
+        if name in SERIALIZABLE_ROWS:
+            for subject in subjects.values():
+                subject.set_serializable(True)
+            measures[SNAPSHOT] = subjects[OURS].measure_at_snapshot_level
 
-        def rate(subject: Subject, clients: int) -> float:
-            return subject.measure(row.workload, clients, job.seconds, ()).ops_per_second
+        def rate(key: str, clients: int) -> float:
+            return measures[key](row.workload, clients, job.seconds, ()).ops_per_second
 
         # The costs of a commit depend on the clients and on the age of the data. So both builds
         # run at each step of our search, and get the same number of clients.
         def our_rate(clients: int) -> float:
             if OLDER in subjects:
-                rate(subjects[OLDER], clients)
-            return rate(subjects[OURS], clients)
+                rate(OLDER, clients)
+            return rate(OURS, clients)
 
         best = dict.fromkeys((OURS, OLDER), best_clients(ladder, job.clients_max, our_rate))
-        for key, subject in subjects.items():
+        for key in measures:
             if key not in best:
-                best[key] = best_clients(ladder, job.clients_max, partial(rate, subject))
-        samples: dict[str, list[Sample]] = {key: [] for key in subjects}
+                best[key] = best_clients(ladder, job.clients_max, partial(rate, key))
+        samples: dict[str, list[Sample]] = {key: [] for key in measures}
         for key in turns(Result(name, self.delay_ms, samples, regions=0), job.rounds):
-            sample = subjects[key].measure(row.workload, best[key], job.seconds, self.relay)
-            samples[key].append(sample)
+            samples[key].append(measures[key](row.workload, best[key], job.seconds, self.relay))
         return samples

@@ -21,7 +21,11 @@ class RowWorkload final : public Workload {
  public:
   using Choose = std::function<std::variant<Work, KeyRange>(Random& random)>;
 
-  RowWorkload(uint32_t rows, Choose choose) : rows_(rows), choose_(std::move(choose)) {}
+  // A commit adds 1 to a row, or sets it to 1.
+  enum class Commits { kAdd, kSet };
+
+  RowWorkload(uint32_t rows, Choose choose, Commits commits = Commits::kAdd)
+      : rows_(rows), choose_(std::move(choose)), commits_(commits) {}
 
   Records InitialRecords() const override {
     Records records;
@@ -41,13 +45,16 @@ class RowWorkload final : public Workload {
       return absl::OkStatus();
     }));
     if (rows != rows_) return DataLoss("there are ", rows, " rows instead of ", rows_);
-    if (updates == commits) return absl::OkStatus();
+    const uint64_t updates_min =
+        commits_ == Commits::kAdd ? commits : std::min<uint64_t>(commits, 1);
+    if (updates_min <= updates && updates <= commits) return absl::OkStatus();
     return DataLoss("the rows have ", updates, " updates, but ", commits, " were committed");
   }
 
  private:
   const uint32_t rows_;
   const Choose choose_;
+  const Commits commits_;
 };
 
 class InsertWorkload final : public Workload {
@@ -87,6 +94,22 @@ std::unique_ptr<Workload> RowInserts() { return std::make_unique<InsertWorkload>
 std::unique_ptr<Workload> RowUpdates(uint32_t rows) {
   return std::make_unique<RowWorkload>(
       rows, [rows](Random& random) { return UpdateOfRow(random.Uniform(rows)); });
+}
+
+std::unique_ptr<Workload> RowPuts(uint32_t rows) {
+  const auto choose = [rows](Random& random) {
+    return Work{.compute = [key = random.Uniform(rows)](const Values&) {
+      return Writes{.updates = {MakeRecord(key, {1}, kRowBytes)}};
+    }};
+  };
+  return std::make_unique<RowWorkload>(rows, choose, RowWorkload::Commits::kSet);
+}
+
+std::unique_ptr<Workload> RowGets(uint32_t rows) {
+  return std::make_unique<RowWorkload>(rows, [rows](Random& random) {
+    const Key key = random.Uniform(rows);
+    return KeyRange{.start = key, .end = key + 1, .limit = 1};
+  });
 }
 
 std::unique_ptr<Workload> RowScans(uint32_t rows) {

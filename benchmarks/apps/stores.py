@@ -2,7 +2,6 @@
 
 import argparse
 import itertools
-import json
 import os
 import statistics
 from collections.abc import Mapping, Sequence
@@ -10,15 +9,14 @@ from pathlib import Path
 
 from tinykv import cgroup
 from tinykv.console import Failure, Step, UsageError, say
-from tinykv.files import write_atomically
 from tinykv.flags import Parser, whole_number
 from tinykv.workspace import Workspace
 
-from tests.harness import NODES
+from tests.harness import NODES, PROGRAMS, checked_folder, find_programs
+from ..flags import names, parse_with_shared_flags, write_json
 from . import quotas
-from .flags import SERVERS, build_programs, checked_folder, names, parse_with_shared_flags
 from .growth import Plan, grow
-from .job import GENERATOR, OLDER, OURS, Job
+from .job import ALL_PROGRAMS, GENERATOR, OLDER, OURS, Job
 from .report import Line
 
 # The workload of app-bench, the clients for each store, and what they do.
@@ -91,7 +89,7 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     text = "percent of a processor for each server, or 0 for no limit (default: 5 for each "
     text += "processor of the machine, at most 100, and less with more than 12 stores)"
     add("--share", type=whole_number("--share", 0, 6400), metavar="N", help=text)
-    text = f"also measure the {', '.join(SERVERS)} in DIR, with our clients"
+    text = f"also measure the {', '.join(PROGRAMS)} in DIR, with our clients"
     add("--older", type=Path, metavar="DIR", help=text)
     return parse_with_shared_flags(parser, NUMBERS, words)
 
@@ -99,8 +97,8 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
 def bench(workspace: Workspace, words: Sequence[str]) -> int:
     """Runs the benchmark. An error or inconsistent data ends one curve, and fails the command."""
     options = parse(words)
-    older = {OLDER: checked_folder("--older", options.older, SERVERS)} if options.older else {}
-    builds = {OURS: options.programs or build_programs(workspace), **older}
+    older = {OLDER: checked_folder("--older", options.older, PROGRAMS)} if options.older else {}
+    builds = {OURS: find_programs(workspace, options.programs, ALL_PROGRAMS), **older}
     share, note = choose_share(options)
     say(note)
     curves: dict[tuple[str, str], list[list[Line]]] = {}
@@ -140,8 +138,8 @@ def plan_of(
 ) -> Plan:
     """Returns the plan for one workload on the servers in `programs`."""
     workload, clients, _ = WORKLOADS[name]
-    sizes = {"keys": options.keys, "warehouses": options.warehouses, "records": 0, "clients_max": 0}
-    job = Job((), generator, programs, {}, (), options.seconds, 1, **sizes)
+    sizes = {"keys": options.keys, "warehouses": options.warehouses, "clients_max": 0}
+    job = Job((), generator, programs, {}, options.seconds, 1, **sizes)
     clients = options.clients or clients
     return Plan(job, workload, options.stores, clients, options.idle_regions, share)
 
@@ -185,5 +183,4 @@ def publish(
             say("\n".join(["", f"{name} of {build}: {WORKLOADS[name][2]}", *table(lines)]))
         rows += [{"workload": name, "subject": build, **line} for line in lines]
     say("\n".join(["", *notes]))
-    if file:
-        write_atomically(file, json.dumps({"rows": rows, "notes": notes}, indent=2) + "\n")
+    write_json(file, rows=rows, notes=notes)

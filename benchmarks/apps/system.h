@@ -16,6 +16,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/client/client_options.h"
 
 namespace tinykv::bench::apps {
 
@@ -93,11 +94,12 @@ class System {
   virtual absl::StatusOr<std::unique_ptr<Session>> Connect() = 0;
 };
 
-// These functions take the addresses of all servers. For the peers, the first one is the leader.
+absl::StatusOr<std::unique_ptr<System>> OpenTinyKv(const ClientOptions& options);
+absl::StatusOr<std::unique_ptr<System>> OpenRawKeys(const ClientOptions& options);
+
+// These functions take the addresses of all servers. The first one is the leader.
 using Addresses = std::vector<std::string>;
-absl::StatusOr<std::unique_ptr<System>> OpenTinyKv(const Addresses& addresses);
 absl::StatusOr<std::unique_ptr<System>> OpenPostgres(const Addresses& addresses);
-absl::StatusOr<std::unique_ptr<System>> OpenMongoDb(const Addresses& addresses);
 absl::StatusOr<std::unique_ptr<System>> OpenEtcd(const Addresses& addresses);
 
 // In TinyKV and etcd, a key has 16 hexadecimal digits.

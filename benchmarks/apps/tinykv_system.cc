@@ -111,11 +111,9 @@ class TinyKvSystem final : public System {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<System>> OpenTinyKv(const Addresses& addresses) {
-  std::string list;
-  for (const std::string& address : addresses) list += Concat(list.empty() ? "" : ",", address);
+absl::StatusOr<std::unique_ptr<System>> OpenTinyKv(const ClientOptions& options) {
   TKV_ASSIGN_OR_RETURN(auto database,
-                       Database::Open({.address = list}, {.isolation = IsolationLevel::kSnapshot}));
+                       Database::Open(options, {.isolation = IsolationLevel::kSnapshot}));
   return std::make_unique<TinyKvSystem>(std::move(database));
 }
 

@@ -45,6 +45,10 @@ inline constexpr uint32_t kScanRows = 1000;
 
 // Returns transactions that each add 1 to a row of 100 bytes.
 std::unique_ptr<Workload> RowUpdates(uint32_t rows);
+// Returns writes of one such row each, without a read.
+std::unique_ptr<Workload> RowPuts(uint32_t rows);
+// Returns reads of one such row each.
+std::unique_ptr<Workload> RowGets(uint32_t rows);
 // Returns scans of the same rows. REQUIRES: rows >= kScanRows.
 std::unique_ptr<Workload> RowScans(uint32_t rows);
 // Returns reads of single rows (95 %) and the same updates (5 %). As in workload B of YCSB, both

@@ -3,7 +3,7 @@
 tinykv_library(lsm_bench
   SOURCES comparison.cc engine.cc leveldb_engine.cc measure.cc mixed_workloads.cc peer_engine.cc peer_library.cc
     read_workloads.cc reads.cc rocksdb_engine.cc run.cc tinykv_engine.cc workloads.cc write_workloads.cc
-  DEPENDS bench_parts lsm_planner ${CMAKE_DL_LIBS})
+  DEPENDS common_base lsm_planner ${CMAKE_DL_LIBS})
 tinykv_test(lsm_bench_test
   SOURCES comparison_test.cc records_test.cc workloads_test.cc
   DEPENDS lsm_bench

@@ -5,22 +5,57 @@ from __future__ import annotations
 import contextlib
 import json
 import platform
+import signal
 import subprocess
 from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any
 
-from tinykv import setup
-from tinykv.console import say
+from tinykv import build, setup
+from tinykv.console import Failure, UsageError, say
 from tinykv.packages import LEVELDB
+from tinykv.workspace import Workspace
 
 from tests.harness import temporary_folder
-from ..cluster import peers_of, values_of
 from . import rocksdb
+
+PROGRAM = "lsm-bench"
+# CLI11 parses its flags. After a usage error, it exits with this status or more.
+USAGE_ERRORS = 100
 
 # With --large, these workloads should reach this multiple of RocksDB's rate.
 LARGE_RATIO_MIN = 1.3
 LARGE_WORKLOADS = {"fillrandom", "overwrite", "readrandom-1", "readmissing", "seekrandom", "readseq"}
+
+
+def bench(workspace: Workspace, words: Sequence[str]) -> int:
+    """Runs ./tinykv bench lsm. All words go to the program."""
+    build.build(workspace, "release", [PROGRAM])
+    program = workspace.program("release", PROGRAM)
+    # Check the flags before installing anything. This also handles -h.
+    status = run([program, *words, "--check"])
+    if status != 0 or {"-h", "--help"} & set(words):
+        return status
+    return measure(workspace.state, program, words, run)
+
+
+def run(command: Sequence[str | Path]) -> int:
+    """Runs the program. Returns the exit status for ./tinykv."""
+    status = subprocess.run(command, check=False).returncode
+    if status < 0:
+        raise Failure(f"{PROGRAM} was killed by {signal.Signals(-status).name}")
+    return UsageError.exit_code if status >= USAGE_ERRORS else status
+
+
+def values_of(flag: str, words: Sequence[str]) -> list[str]:
+    """Returns the values of a flag in a command line of the program."""
+    found: list[str] = []
+    for place, word in enumerate(words):
+        if word == flag:
+            found += words[place + 1 : place + 2]
+        elif word.startswith(f"{flag}="):
+            found.append(word.removeprefix(f"{flag}="))
+    return found
 
 
 def measure(state: Path, program: Path, words: Sequence[str], call: Callable[[list], int]) -> int:
@@ -29,13 +64,14 @@ def measure(state: Path, program: Path, words: Sequence[str], call: Callable[[li
     The data is in a temporary folder below `state`, which is always removed.
     """
     peers = {"rocksdb": rocksdb_peer, "leveldb": leveldb_peer}
+    against = [name for names in values_of("--against", words) for name in names.split(",")]
     flags = []
-    for name in dict.fromkeys(peers_of(words)):
+    for name in dict.fromkeys(against):
         flags += ["--peer", peers[name](state)]
     with contextlib.ExitStack() as stack:
         folder = temporary_folder(state, stack)
         flags += ["--folder", str(folder)]
-        if "--large" not in words or "rocksdb" not in peers_of(words):
+        if "--large" not in words or "rocksdb" not in against:
             return call([program, *words, *flags])
         given = values_of("--json", words)
         file = Path(given[0]) if given else folder / "rows.json"

@@ -4,11 +4,16 @@
 #include <cstdio>
 #include <nlohmann/json.hpp>
 
-#include "benchmarks/report.h"
 #include "common/base/strings.h"
 
 namespace tinykv::bench {
 namespace {
+
+// REQUIRES: `values` is not empty.
+double Median(std::vector<double> values) {
+  std::ranges::sort(values);
+  return values[values.size() / 2];
+}
 
 std::string ValueText(const std::optional<double>& value) {
   if (!value.has_value()) return "";

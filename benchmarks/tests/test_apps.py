@@ -9,7 +9,7 @@ from collections import Counter
 from unittest import mock
 
 from benchmarks.apps import command, costs, delay, report, rounds, syncs, table
-from benchmarks.apps.job import GENERATOR, PEERS, Result, Sample
+from benchmarks.apps.job import ALL_PROGRAMS, GENERATOR, OLDER, PEERS, Result, Sample
 from tests.tools.helpers import ScratchTest
 from tinykv.console import Failure, UsageError
 from tinykv.process import output_of
@@ -40,7 +40,7 @@ class TurnsTest(unittest.TestCase):
 
     def test_each_system_has_each_place_equally_often_by_default(self):
         for count in (2, 3, 4):
-            _, turns = self.measure(dict.fromkeys(("tinykv", *PEERS)[:count], 0.05))
+            _, turns = self.measure(dict.fromkeys(("tinykv", *PEERS, OLDER)[:count], 0.05))
             places = Counter((turn % count, system) for turn, system in enumerate(turns))
             self.assertEqual(len(places), count**2)
             self.assertEqual(len(set(places.values())), 1)
@@ -96,11 +96,13 @@ class ReportTest(unittest.TestCase):
         rates = {"tinykv": (400, 800, 900), "postgres": (100, 100, 300), "etcd": (800, 800, 1800)}
         samples = {name: [Sample(64, rate) for rate in own] for name, own in rates.items()}
         table = report.table([Result("rows", 0, samples, 1)])
-        ours, postgres, mongodb, etcd = table.split("\n")[2:]
+        ours, postgres, etcd = table.split("\n")[2:]
         self.assertEqual(ours.split(), ["tinykv", "64", "800"])
         self.assertRegex(postgres, r"postgres +64 +100 +4\.00 +at least 4: met$")
-        self.assertRegex(mongodb, r"mongodb +at least 1: not measured$")
         self.assertRegex(etcd, r"etcd +64 +800 +0\.50 +at least 3: MISSED$")
+        del samples["etcd"]
+        table = report.table([Result("rows", 0, samples, 1)])
+        self.assertRegex(table, r"etcd +at least 3: not measured$")
 
     def test_the_serializable_level_has_a_target_only_against_our_other_level(self):
         rates = {"tinykv": 70, "snapshot": 100, "postgres": 35}
@@ -125,12 +127,6 @@ class ReportTest(unittest.TestCase):
             both = {"tinykv": samples(others), "unsplit": samples(10)}
             result = Result("orders-tables", 0, both, 4)
             self.assertRegex(report.table([result]), f"server ratio at most 2.5: {verdict}$")
-
-    def test_a_lower_latency_is_better(self):
-        for p50_ms, verdict in ((6, "met"), (7, "MISSED")):
-            samples = {"tinykv": [Sample(1, 1, p50_ms)], "older": [Sample(1, 1, 10)]}
-            _, older = report.lines_of(Result("transfer", 1, samples, 2))
-            self.assertEqual((older["ratio"], older["verdict"]), (p50_ms / 10, verdict))
 
     def test_a_peer_that_has_finished_nothing_is_not_beaten(self):
         samples = {"tinykv": [Sample(1, 5)], "postgres": [Sample(1, 0)]}
@@ -170,7 +166,7 @@ class ReportTest(unittest.TestCase):
         self.assertEqual(lines[-1].index("4.5") + 3, lines[1].index("tinykv") + 6)
 
     def test_one_round_without_costs_has_no_details(self):
-        self.assertEqual(report.details(Result("loads", 0, {"tinykv": [Sample(1, 5)]}, 1)), [])
+        self.assertEqual(report.details(Result("row", 0, {"tinykv": [Sample(1, 5)]}, 1)), [])
 
     def test_slow_syncs_have_their_own_time(self):
         results = [Result("row", 0, {}, 1, 0.1), Result("row-slow-sync", 0, {}, 1, 1.2)]
@@ -207,10 +203,10 @@ class SetUpTest(ScratchTest):
 class FlagsTest(ScratchTest):
     def setUp(self):
         super().setUp()
-        for name in (*command.SERVERS, GENERATOR):
+        for name in ALL_PROGRAMS:
             folder = self.program(name, "#!/bin/sh\necho version 1.0\n").parent
         self.enterContext(mock.patch.dict(os.environ, PATH=str(folder)))
-        self.enterContext(mock.patch("benchmarks.postgres.PROGRAMS", self.root))
+        self.enterContext(mock.patch("benchmarks.apps.postgres.PROGRAMS", self.root))
         self.enterContext(mock.patch("resource.setrlimit"))
         self.measure = self.enterContext(mock.patch.object(delay, "measure", return_value=(0, [])))
         self.programs = f"--programs={folder}"
@@ -227,40 +223,35 @@ class FlagsTest(ScratchTest):
             ("--delays=0,-1", "whole number"),
             ("--concurrency=4096", "must not exceed --clients-max"),
             (f"--older={self.root}", "lacks stage4-server"),
-            (f"--json={self.root}/missing/rows.json", "does not exist"),
         ):
             with self.subTest(word), self.assertRaisesRegex(UsageError, message):
                 self.bench(word)
         self.measure.assert_not_called()
 
     def test_what_is_missing_is_skipped_visibly(self):
-        output = self.bench("--only=scan,transfer")
-        for skipped in ("postgres: PATH has no postgres", "older: ", "the delay: unshare"):
+        output = self.bench("--only=scan")
+        for skipped in ("postgres: PATH has no postgres", "the delay: unshare"):
             self.assertEqual(output.count(f"skipped {skipped}"), 2)  # at once, and in the report
 
     def test_rows_without_their_programs_are_skipped_visibly(self):
-        output = self.bench("--only=scan,counter,row-slow-sync")
-        self.assertIn("skipped counter: this app-bench is too old", output)
+        output = self.bench("--only=scan,row-slow-sync")
         self.assertIn("skipped row-slow-sync: PATH has no cc", output)
         self.assertEqual(self.measure.call_args.args[0].rows, ["scan"])
 
-    def test_an_older_build_needs_its_own_generator(self):
-        older = self.programs.replace("--programs", "--older")
-        self.assertIn("skipped older in row: ", self.bench("--only=row", "--against=none", older))
-        self.assertEqual(list(self.measure.call_args.args[0].builds()), ["tinykv"])
-        generator = self.program(GENERATOR, "#!/bin/sh\necho --seed\n")
-        self.bench("--only=row", "--against=none", older)
-        self.assertEqual(self.measure.call_args.args[0].builds()["older"].generator, generator)
+    def test_an_older_build_has_its_own_generator_or_ours(self):
+        older = self.root / "older"
+        for name in ALL_PROGRAMS:
+            self.file(f"older/{name}", "#!/bin/sh\n").chmod(0o755)
+        for library, folder in (("its own", older), ("our", self.root / "bin")):
+            output = self.bench("--only=row", "--against=none", f"--older={older}")
+            self.assertIn(f"with {library} client library", output)
+            job = self.measure.call_args.args[0].builds()[OLDER]
+            self.assertEqual((job.programs, job.generator), (older, folder / GENERATOR))
+            (older / GENERATOR).unlink(missing_ok=True)
 
     def test_what_is_named_must_exist(self):
-        self.program("mongod", "#!/bin/sh\necho db version v6.0.1\n")
-        with self.assertRaisesRegex(Failure, "no mongod of version 7"):
-            self.bench("--only=row", "--against=mongodb")
+        self.program("postgres", "#!/bin/sh\necho postgres 13.1\n")
+        with self.assertRaisesRegex(Failure, "no postgres of version 14"):
+            self.bench("--only=row", "--against=postgres")
         with self.assertRaisesRegex(Failure, "--delays: unshare is missing"):
             self.bench("--delays=1")
-
-    def test_the_loads_run_once(self):
-        with mock.patch.object(delay, "obstacle", return_value=""):
-            self.bench("--only=row,loads", "--against=none")
-        runs = [(call.args[0].rows, call.args[2]) for call in self.measure.call_args_list]
-        self.assertEqual(runs, [(["row", "loads"], 0), (["row"], 1)])

@@ -5,14 +5,15 @@ import io
 import json
 import shutil
 import unittest
+from unittest import mock
 
-from benchmarks import transactions
 from benchmarks.apps import command, costs, delay, peers
-from benchmarks.apps.job import GENERATOR, ROWS, Job
-from benchmarks.apps.subjects import AtSnapshotLevel, Generated
+from benchmarks.apps.job import GENERATOR, RAW, ROWS, Job
+from benchmarks.apps.subjects import Subject
 from tests.cluster.cluster import BIN
-from tests.harness import CTL, Ctl
+from tests.harness import Cluster, pids_of
 from tests.tools.helpers import ScratchTest
+from tinykv.cluster import security
 from tinykv.console import Failure
 
 JOB = Job(
@@ -20,13 +21,11 @@ JOB = Job(
     generator=BIN / GENERATOR,
     programs=BIN,
     others={},
-    client_go=(),
     seconds=1,
     rounds=1,
     clients_max=4,
     keys=1000,
     warehouses=1,
-    records=1000,
 )
 
 # These are the numbers of the tables in benchmarks/apps/orders.cc.
@@ -44,7 +43,7 @@ class ServersTest(ScratchTest):
 
     def exercise(self, system, servers):
         """Runs all workloads briefly, with conflicts, and checks their data."""
-        subject = Generated(JOB, system, servers, self.root, self.stack)
+        subject = Subject(JOB, system, servers, self.root, self.stack)
         if system in ("tinykv", "postgres"):
             for name in ("contended-processes-locked", "orders-regions-locked", "counter"):
                 row = ROWS[name]
@@ -55,7 +54,7 @@ class ServersTest(ScratchTest):
         for workload in ("rows", "orders"):
             subject.load(workload)
             if system in ("tinykv", "postgres"):  # The subject is serializable after this.
-                AtSnapshotLevel(subject).measure(workload, JOB.clients_max, 0.1, ())
+                subject.measure_at_snapshot_level(workload, JOB.clients_max, 0.1, ())
             subject.measure(workload, JOB.clients_max, 0.1, ())
             subject.check(workload)
         subject.measure("scans", 1, 0.01, ())
@@ -68,10 +67,11 @@ class CheckTest(ServersTest):
         return (lines[0]["key"], lines[0]["value"]) if lines and "key" in lines[0] else None
 
     def test_each_kind_of_damage_is_found(self):
-        store = transactions.start_one_store(BIN / "stage4-server", self.root, self.stack)
-        self.address = str(store.address)
-        self.ctl = Ctl(BIN / CTL, lambda: self.address)
-        subject = self.exercise("tinykv", peers.Servers([self.address], store.pids))
+        cluster = Cluster(BIN, self.root, self.stack)
+        cluster.start_static("stage4-server", count=1)
+        self.ctl = cluster.ctl
+        servers = peers.Servers([cluster.addresses()], pids_of(cluster.stores))
+        subject = self.exercise("tinykv", servers)
         for _ in range(100):  # A busy machine may need more time for an order and a payment.
             if self.first_record(ORDER) and self.first_record(HISTORY):
                 break
@@ -101,15 +101,27 @@ class CheckTest(ServersTest):
         subject.check("orders")
         subject.check("rows")
         # The orders are consistent, but another generator has not committed them.
-        other = Generated(JOB, "tinykv", peers.Servers([self.address], []), self.root, self.stack)
+        other = Subject(JOB, "tinykv", servers, self.root, self.stack)
         with self.assertRaisesRegex(Failure, ": 0 orders and payments were committed, but"):
             other.check("orders")
+
+    def test_lost_raw_puts_are_found(self):
+        cluster = Cluster(BIN, self.root, self.stack)
+        cluster.start_static("stage2-server", count=1)
+        subject = Subject(JOB, RAW, peers.Servers([cluster.addresses()], []), self.root, self.stack)
+        subject.load("puts")
+        subject.measure("puts", JOB.clients_max, 0.1, ())
+        subject.measure("gets", JOB.clients_max, 0.1, ())
+        subject.check("puts")
+        subject.load("puts")
+        with self.assertRaisesRegex(Failure, "the rows have 0 updates, but"):
+            subject.check("puts")
 
 
 class PeersTest(ServersTest):
     def run_peer(self, name):
-        if shutil.which(peers.PROGRAMS[name]) is None:
-            self.skipTest(f"PATH has no {peers.PROGRAMS[name]}")
+        if shutil.which(name) is None:
+            self.skipTest(f"PATH has no {name}")
         try:
             program = peers.find(name)
         except Failure as failure:
@@ -122,9 +134,6 @@ class PeersTest(ServersTest):
     def test_postgres(self):
         self.run_peer("postgres")
 
-    def test_mongodb(self):
-        self.run_peer("mongodb")
-
     def test_etcd(self):
         self.run_peer("etcd")
 
@@ -134,12 +143,23 @@ class CommandTest(ServersTest):
         delay_ms = 0 if delay.obstacle() else 1  # The command fails unless packets are delayed.
         file = self.root / "rows.json"
         words = [f"--programs={BIN}", f"--older={BIN}", f"--json={file}", f"--delays={delay_ms}"]
-        words += ["--only=transfer", "--rounds=1", "--seconds=1"]
-        self.assertEqual(command.bench(self.workspace, words), 0)
-        ours, older = json.loads(file.read_text())["rows"]
-        self.assertEqual((ours["regions"], ours["delay_ms"]), (2, delay_ms))
-        self.assertEqual(older["ratio"], ours["p50_ms"] / older["p50_ms"])
+        words += ["--only=raw-puts", "--against=none", "--keys=1000", "--concurrency=4"]
+        self.assertEqual(command.bench(self.workspace, [*words, "--rounds=1", "--seconds=1"]), 0)
+        ours, _, older = json.loads(file.read_text())["rows"]
+        self.assertEqual(ours["delay_ms"], delay_ms)
+        self.assertEqual(older["ratio"], ours["ops_per_second"] / older["ops_per_second"])
         self.assertEqual(list(self.workspace.state.iterdir()), [])
+
+    def test_a_cluster_with_tls_is_compared_with_a_plain_one(self):
+        file = self.root / "rows.json"
+        words = [f"--programs={BIN}", f"--json={file}", "--delays=0", "--only=row-tls"]
+        words += ["--keys=1000", "--rounds=1", "--seconds=1"]
+        with mock.patch.object(security, "create", wraps=security.create) as create:
+            self.assertEqual(command.bench(self.workspace, words), 0)
+        self.assertEqual([call.args[0].parent.name for call in create.call_args_list], ["tinykv"])
+        ours, plain = json.loads(file.read_text())["rows"]
+        self.assertGreater(ours["per_commit"]["requests"], 0)
+        self.assertEqual(plain["ratio"], ours["ops_per_second"] / plain["ops_per_second"])
 
     def test_orders_across_regions_are_compared_with_those_in_one(self):
         file = self.root / "rows.json"

@@ -1,18 +1,17 @@
-"""Tests which arguments ./tinykv bench passes to tinykv-bench."""
-
-from __future__ import annotations
+"""Tests how ./tinykv bench chooses a benchmark, and the flags that they share."""
 
 import contextlib
 import io
 from unittest import mock
 
+from benchmarks.command import BENCHMARKS
 from tests.tools.helpers import ScratchTest
 from tinykv import cli
 from tinykv.console import UsageError
 
-BENCH = """#!/bin/sh
+LSM_BENCH = """#!/bin/sh
 echo "$@" >> {log}
-[ "$1" != broken ] || exit 106
+[ "$1" != --broken ] || exit 106
 """
 
 
@@ -21,21 +20,23 @@ class BenchCommandTest(ScratchTest):
         with mock.patch("tinykv.build.build"), contextlib.redirect_stdout(io.StringIO()):
             return cli.dispatch(self.workspace, ["bench", *words])
 
-    def test_all_words_go_to_the_program(self) -> None:
+    def test_all_words_of_lsm_go_to_its_program(self) -> None:
         log = self.root / "log"
-        self.file("build/release/bin/tinykv-bench", BENCH.format(log=log)).chmod(0o755)
-        self.assertEqual(self.bench("server", "--seconds", "2", "--json", "x"), 0)
-        self.assertEqual(log.read_text(), "server --seconds 2 --json x\n")
-        self.assertEqual(self.bench("broken"), UsageError.exit_code)
+        self.file("build/release/bin/lsm-bench", LSM_BENCH.format(log=log)).chmod(0o755)
+        self.assertEqual(self.bench("lsm", "--seconds", "2"), 0)
+        self.assertRegex(log.read_text(), "^--seconds 2 --check\n--seconds 2 --folder ")
+        self.assertEqual(self.bench("lsm", "--broken"), UsageError.exit_code)
 
-    def test_a_benchmark_is_required(self) -> None:
-        for words in ([], ["--json", "x"]):
-            with self.assertRaisesRegex(UsageError, "which benchmark"):
+    def test_a_known_benchmark_is_required(self) -> None:
+        for words in ([], ["--json", "x"], ["cluster"]):
+            with self.assertRaisesRegex(UsageError, "which benchmark. There are apps, "):
                 self.bench(*words)
-        with self.assertRaisesRegex(UsageError, "no server of stage 2 yet"):
-            self.bench("cluster")
-        with self.assertRaisesRegex(UsageError, "no server of stage 3 yet"):
-            self.bench("regions")
-        self.file("stage2-raftkv/server/main.cc", "")
-        with self.assertRaisesRegex(UsageError, "no server of stage 3 yet"):
-            self.bench("cluster", "--against", "stage3")
+
+    def test_missing_folders_are_refused_before_anything_starts(self) -> None:
+        for name in BENCHMARKS.keys() - {"lsm"}:
+            with self.subTest(name):
+                with self.assertRaisesRegex(UsageError, "its folder does not exist"):
+                    self.bench(name, f"--json={self.root}/missing/rows.json")
+                words = ["--only=row", "--against=none", "--delays=0"] if name == "apps" else []
+                with self.assertRaisesRegex(UsageError, "the folder lacks .*stage4-server"):
+                    self.bench(name, f"--programs={self.root}", *words)

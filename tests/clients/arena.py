@@ -6,11 +6,7 @@ import contextlib
 from collections.abc import Sequence
 from pathlib import Path
 
-from tinykv import build
 from tinykv.cluster import group, plans, scheduled, security
-from tinykv.console import UsageError
-from tinykv.flags import Parser
-from tinykv.workspace import Workspace
 
 from ..harness import CTL, NODES, Cluster, leader_address
 from .driver import Driver
@@ -19,22 +15,6 @@ from .driver import Driver
 STAGES = {"raw": 3, "txn": 4}
 
 PROGRAMS = [*(plans.SERVERS[stage] for stage in STAGES.values()), scheduled.PROGRAM, CTL]
-
-
-def add_programs_flag(parser: Parser) -> None:
-    """Adds the flag whose value find_programs() takes."""
-    text = f"use the servers and {CTL} in DIR instead of building them"
-    parser.add_argument("--programs", type=Path, metavar="DIR", help=text)
-
-
-def find_programs(workspace: Workspace, folder: Path | None) -> Path:
-    """Returns the folder with PROGRAMS. Builds them unless the user has named a folder."""
-    if folder is None:
-        build.build(workspace, "release", PROGRAMS)
-        return workspace.program("release", CTL).parent
-    if missing := [name for name in PROGRAMS if not (folder / name).is_file()]:
-        raise UsageError(f"--programs {folder}: the folder lacks {', '.join(missing)}")
-    return folder.absolute()
 
 
 class Arena(Cluster):

@@ -33,8 +33,9 @@ from tinykv.workspace import Workspace, shown
 from tinykv import install
 from teaching import sandboxed
 from tinykv.install import Command, Unavailable
+from ..harness import add_programs_flag, find_programs
 from . import calls, examples, loads, own_client, ycsb
-from .arena import Arena, add_programs_flag, find_programs
+from .arena import PROGRAMS, Arena
 
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
 
@@ -230,7 +231,8 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     if solution.needs_sandbox(options):
         return in_sandbox(workspace, options.solution, names)
     PREINSTALLED.update(options.drivers or {})
-    programs = find_programs(solution.prepared(workspace, options.solution), options.programs)
+    tree = solution.prepared(workspace, options.solution)
+    programs = find_programs(tree, options.programs, PROGRAMS)
     verdicts = Counter(
         verdict for name in names for verdict in test_client(workspace, programs, name)
     )

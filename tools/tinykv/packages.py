@@ -43,7 +43,6 @@ BUILD = {
     # Tests and benchmarks.
     "libgtest-dev": "unit tests",
     "librapidcheck-dev": "property tests",
-    "libnghttp2-dev": "the load generator's connections",
 }
 
 # The preset nogrpc needs only these.
@@ -118,11 +117,6 @@ VENV = {
 # Only `./tinykv book` needs these.
 NPM = {
     "npm": "downloads the scripts of the book's site",
-}
-
-# Only `./tinykv bench txn --against postgres` needs these.
-POSTGRES = {
-    "postgresql": "PostgreSQL, for comparison",
 }
 
 # Only `./tinykv bench lsm --against leveldb` needs these.

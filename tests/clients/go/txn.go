@@ -58,8 +58,6 @@ func (d *txnDriver) run(command string, words [][]byte) ([]string, error) {
 		return nil, d.txn.Delete(words[0])
 	case "lock":
 		return nil, d.txn.LockKeysWithWaitTime(ctx, kv.LockNoWait, words...)
-	case "contend":
-		return contend(d.client, string(words[0]), number(words[1]), number(words[2]), number(words[3]))
 	case "commit":
 		return nil, d.commit()
 	case "rollback":

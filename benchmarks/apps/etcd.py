@@ -11,9 +11,9 @@ from tinykv.cluster import server
 from tinykv.cluster.address import Address
 from tinykv.console import Failure, Step
 from tinykv.files import cache_folder
+from tinykv.install import GO_SETTINGS, Unavailable, go_toolchain, run
 
 from tests.harness import NODES, Cluster, Server, free_addresses, wait_for
-from tinykv.install import GO_SETTINGS, Unavailable, go_toolchain, run
 
 MODULE = "go.etcd.io/etcd/server/v3"
 VERSION = "3.7.4"

@@ -1,38 +1,22 @@
-"""Starts a PostgreSQL server, as Debian packages it, for comparison."""
+"""Starts a PostgreSQL server for comparison."""
 
 from __future__ import annotations
 
 import os
 import pwd
-import shutil
 import signal
 import subprocess
 import time
 from collections.abc import Callable, Mapping
 from pathlib import Path
 
-from tinykv import setup
 from tinykv.cluster import server
 from tinykv.console import Failure
-from tinykv.packages import POSTGRES
 
 # Debian does not add the programs of the server to $PATH.
 PROGRAMS = Path("/usr/lib/postgresql")
 
 START_SECONDS_MAX = 60.0
-
-# These are the only settings that differ from the defaults. fsync and synchronous_commit stay on.
-SETTINGS = {"listen_addresses": "", "max_connections": "300"}
-
-
-def find(folder: Path = PROGRAMS) -> Path:
-    """Returns the folder with the programs of the newest version, after installing it if necessary."""
-    if not installed(folder):
-        setup.ensure(POSTGRES)
-    found = installed(folder)
-    if not found:
-        raise Failure(f"--against postgres: the package is installed, but not in {folder}")
-    return found[-1]
 
 
 def installed(folder: Path) -> list[Path]:
@@ -50,17 +34,6 @@ def other_user() -> Mapping[str, object]:
     except KeyError:  # Only the system's package creates this user.
         account = pwd.getpwnam("nobody")
     return {"user": account.pw_uid, "group": account.pw_gid, "extra_groups": []}
-
-
-def start(
-    programs: Path, folder: Path, watch: Callable[[subprocess.Popen], object]
-) -> subprocess.Popen:
-    """Starts a server with a new database and its socket in `folder`, and waits until it serves.
-
-    Passes the child process to `watch` at once.
-    """
-    create(programs, folder)
-    return serve(programs, folder, SETTINGS, watch)
 
 
 def create(programs: Path, folder: Path) -> None:
@@ -81,7 +54,10 @@ def serve(
     settings: Mapping[str, str],
     watch: Callable[[subprocess.Popen], object],
 ) -> subprocess.Popen:
-    """Like start(), for the database that is in `folder`. With a port, it uses TCP."""
+    """Starts a server for the database in `folder`, and waits until it serves.
+
+    Passes the child process to `watch` at once.
+    """
     words = [word for pair in settings.items() for word in ("-c", "=".join(pair))]
     log = folder / "postgres.log"
     with log.open("ab") as output:
@@ -95,8 +71,8 @@ def serve(
             **other_user(),
         )
     watch(child)
-    where = [settings["listen_addresses"], "-p", settings["port"]] if "port" in settings else [folder]
-    wait(child, [programs / "pg_isready", "-q", "-h", *where], log)
+    where = ["-h", settings["listen_addresses"], "-p", settings["port"]]
+    wait(child, [programs / "pg_isready", "-q", *where], log)
     return child
 
 
