@@ -10,82 +10,50 @@ import re
 import tomllib
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path, PurePosixPath
 
 from tinykv import holes, ignored, restore
 from tinykv.console import Failure, UsageError
 from tinykv.course import OPEN, Course
-from tinykv.files import is_of_product, listed
+from tinykv.files import listed
 from tinykv.git import git
 from tinykv.workspace import EDITABLE, HANDOUT, Workspace
 
-from . import examples, leaks, open_classes, trim
+from . import examples, exercise_list, leaks, open_classes, trim
+from .exercise_list import TRACK
 from .open_classes import OpenClass
 
-# These belong to the manual of the product. In a hand-out, links to them become plain text.
-MANUAL_OF_PRODUCT = (
-    "docs/backup.md",
-    "docs/changelog.md",
-    "docs/examples/",
-    "docs/formats/backup.md",
-    "docs/internals/benchmarks.md",
-    "docs/internals/commit.md",
-    "docs/internals/simulation.md",
-    "docs/internals/testing.md",
-    "docs/internals/untested.md",
-    "docs/operate/backup.md",
-    "docs/operate/install.md",
-    "docs/operate/kubernetes.md",
-    "docs/operate/old-versions.md",
-    "docs/operate/overload.md",
-    "docs/operate/recovery.md",
-    "docs/operate/scaling.md",
-    "docs/operate/troubleshooting.md",
-    "docs/operate/undo.md",
-    "docs/operate/upgrading.md",
-    "docs/recovery.md",
-    "docs/reference/commands.md",
-    "docs/teach/changes.md",
-    "docs/teach/exams.md",
-    "docs/trace.png",
-    "docs/tutorial.md",
-    "docs/use/background-work.md",
-    "docs/use/python.md",
-    "docs/use/transactions.md",
-    "tools/packaging/",
+# A hand-out has all folders but these. The others include nothing from them.
+ABOVE_THE_COURSE = (
+    *("database/", "clients/python/", "teaching/", "tests/", "benchmarks/", "tools/packaging/"),
 )
 
-# A hand-out lacks every folder named product/, and the files whose path begins like this.
-REFERENCE_ONLY = (
-    *MANUAL_OF_PRODUCT,
-    ".ci/",
-    ".github/ISSUE_TEMPLATE/",
-    ".github/pull_request_template.md",
-    ".github/workflows/book.yml",
-    ".github/workflows/ci.yml",
-    ".github/workflows/devcontainer.yml",
-    ".github/workflows/nightly.yml",
-    ".github/workflows/release.yml",
-    "CONTRIBUTING.md",
-    "README.md",  # Students get teaching/handout/files/README.md instead.
-    "docs/README.md",
-    "docs/book/zh/",  # These would not follow a hand-out's settings. The book's site has them.
-    "docs/internals/build.md",
-    "docs/teach/",
-    "teaching/handout/files/",
-    "teaching/answer-key/",
-    "teaching/planted-bugs/",
-    "teaching/second-solutions/",
-    "pytest.ini",
-    # These tests of given code have simple solutions of part 3b.
-    "stage2-raftkv/raftstore/extras/command_batcher_test.cc",
-    "stage2-raftkv/raftstore/extras/handover_test.cc",
-    "stage2-raftkv/raftstore/extras/peer_elections_test.cc",
-    "stage2-raftkv/raftstore/extras/region_sleep_test.cc",
-    "stage2-raftkv/raftstore/extras/repairs_test.cc",
-    "stage2-raftkv/raftstore/region_life_test",
-    "tests/tools/",
+# It also lacks the files that only contributors need. Its README.md and workflows are in EXTRAS.
+FOR_CONTRIBUTORS = (".ci/", ".clang-tidy", ".github/", "CONTRIBUTING.md", "pyproject.toml")
+
+# Of docs/, it has only the files that begin like this. Links to the others become plain text.
+PAGES = (
+    *("book/", "dashboard.png", "example-config.toml", "glossary.md", "limits.md"),
+    *("formats/README.md", "formats/manifest.md", "formats/mvcc.md", "formats/store.md"),
+    *("formats/table.md", "formats/wal.md", "grafana-dashboard.json", "prometheus"),
+    *("internals/architecture.md", "internals/engine.md", "internals/tour.md"),
+    *("operate/monitoring.md", "operate/running.md", "operate/security.md"),
+    *("reference/graders-output.md", "reference/hand-out.md", "reference/histories.md"),
+    *("reference/metrics.md", "reference/settings.md"),
+    *("use/change-streams.md", "use/cpp.md", "use/ctl.md", "use/raw-keys.md", "use/sql.md"),
 )
+# The translations would not follow a hand-out's settings. The book's site has them.
+TRANSLATIONS = "docs/book/zh/"
+# A link to these is a mistake in a page for students, except for one to ABOUT_EXAMS.
+FOR_INSTRUCTORS = (
+    "docs/teach/",
+    *("teaching/answer-key/", "teaching/planted-bugs/", "teaching/second-solutions/"),
+)
+ABOUT_EXAMS = "docs/teach/exams.md"
+
+# A hand-out has the unit tests in the folders with holes, but this one has a solution of part 3b.
+REVEALING_TEST = "stage2-raftkv/raftstore/region_life_test"
 
 # In a hand-out, the files of this folder are in the root, or at a place in PLACES.
 EXTRAS = "teaching/handout/files/"
@@ -113,7 +81,6 @@ ABOUT_CLASSES = "teaching/handout/files/open.md"  # The end of the README if the
 TRACK_MANIFEST = "teaching/handout/files/engine.toml"
 ABOUT_TRACK = "teaching/handout/files/engine.md"  # The end of the README if there is the track.
 TRACK_TASKS = "graders/track-engine/"
-TRACK = "engine-track/"
 GIVEN_ENGINE, OWN_ENGINE = "given", "own"
 ENGINE_OF_STAGES = f"{TRACK}engine-of-stages.txt"
 
@@ -145,7 +112,8 @@ RELEASE = re.compile(r"(?P<repository>[\w.-]+/[\w.-]+)@(?P<commit>[0-9a-f]{40})"
 
 # read_project() reads only these. Users leave other files in a checkout, such as backups.
 OF_PROJECT = re.compile(
-    r"(?:common|docs|graders|lsm|project|proto|stage\d-\w+|tools)/|CMake|README|tinykv$"
+    r"(?:benchmarks|clients|common|database|docs|graders|lsm|project|proto|stage\d-\w+|teaching"
+    r"|tests|tools)/|CMake|LICENSE|README|pyproject\.toml|tinykv$"
 )
 
 
@@ -205,7 +173,10 @@ def student_tree(reference: Mapping[str, File], origin_line: str, course: Course
             owner = YOURS.format(part=parts[name]) if name in parts else GIVEN
             tree[name] = replace(file, content=owner.encode() + file.content)
     given = {name: file.content for name, file in tree.items() if name not in parts}
-    return with_texts(tree, {ignored.DIGESTS: ignored.digests_text(given)})
+    texts = texts_of(tree)
+    page = exercise_list.page(texts, {name: holes_in(texts[name]) for name in parts})
+    digests = ignored.digests_text(given)
+    return with_texts(tree, {ignored.DIGESTS: digests, exercise_list.PAGE: page})
 
 
 def plain_tree(reference: Mapping[str, File], origin_line: str, course: Course = Course()) -> Tree:
@@ -221,9 +192,16 @@ def plain_tree(reference: Mapping[str, File], origin_line: str, course: Course =
     return with_editable_files(with_texts({name: tree[name] for name in left}, changed))
 
 
+def is_handed_out(name: str) -> bool:
+    """Returns whether a file of the reference belongs to the course."""
+    if name.startswith("docs/"):
+        return name.removeprefix("docs/").startswith(PAGES) and not name.startswith(TRANSLATIONS)
+    return not name.startswith((*ABOVE_THE_COURSE, *FOR_CONTRIBUTORS))
+
+
 def unlinked(reference: Mapping[str, File]) -> set[str]:
-    """Returns the files to which documents may link, although no hand-out has them."""
-    return {name for name in reference if is_of_product(name) or name.startswith(MANUAL_OF_PRODUCT)}
+    """Returns the files to which documents may link, although a hand-out may lack them."""
+    return {name for name in reference if not name.startswith(FOR_INSTRUCTORS)} | {ABOUT_EXAMS}
 
 
 def whole_tree(
@@ -231,6 +209,7 @@ def whole_tree(
 ) -> Tree:
     """Returns the student's tree with all stages. Unless it `fills`, solved holes stay open."""
     classes = open_classes_of(reference, course)
+    reference = without_other_tests(reference)
     reference = with_solutions(reference, course) if fills else reference
     if course.level == OPEN:
         reference = with_open_classes(reference, classes)
@@ -239,6 +218,19 @@ def whole_tree(
     else:
         reference = without_files(reference, [n for n in reference if n.startswith(TRACK_TASKS)])
     return planned(reference, origin_line, holes.cut)
+
+
+def without_other_tests(reference: Mapping[str, File]) -> Tree:
+    """Returns the reference without the unit tests of the course's folders that have no holes."""
+    with_holes = {posixpath.dirname(name) for name in holes_of(reference)}
+    texts = {name: text for name, text in texts_of(reference).items() if is_handed_out(name)}
+
+    def stays(name: str) -> bool:
+        return posixpath.dirname(name) in with_holes and not name.startswith(REVEALING_TEST)
+
+    left = trim.with_only_tests(texts, stays)
+    tree = {name: file for name, file in reference.items() if name in left or name not in texts}
+    return with_texts(tree, {name: text for name, text in left.items() if text != texts[name]})
 
 
 def solved_files(reference: Mapping[str, File], course: Course) -> set[str]:
@@ -318,8 +310,8 @@ def without_files(tree: Mapping[str, File], names: Collection[str]) -> Tree:
     for name in (name for name in names if name.endswith(".cc")):
         for folder in PurePosixPath(name).parents:
             if (cmake := f"{folder}/CMakeLists.txt") in left:
-                line = f"    {PurePosixPath(name).relative_to(folder)}\n".encode()
-                left[cmake] = replace(left[cmake], content=left[cmake].content.replace(line, b""))
+                source = str(PurePosixPath(name).relative_to(folder))
+                left[cmake] = edited(left[cmake], partial(trim.without_word, word=source))
     return left
 
 
@@ -330,9 +322,14 @@ def parts_of(tree: Mapping[str, File]) -> dict[str, str]:
         is_for_students = name.endswith((".h", ".cc")) and not name.endswith("_test.cc")
         if not is_for_students or name.startswith("graders/"):
             continue
-        if match := TASK.search(text):
-            found[name] = holes.part_of(match["task"] or match["call"])
+        if there := holes_in(text):
+            found[name] = holes.part_of(there[0])
     return found
+
+
+def holes_in(text: str) -> list[str]:
+    """Returns the holes and exercises that are open in a student's file."""
+    return list(dict.fromkeys(match["task"] or match["call"] for match in TASK.finditer(text)))
 
 
 def texts_of(tree: Mapping[str, File]) -> dict[str, str]:
@@ -342,7 +339,7 @@ def texts_of(tree: Mapping[str, File]) -> dict[str, str]:
 
 def switched_tree(reference: Mapping[str, File], origin_line: str) -> Tree:
     """Returns a student's tree in which an environment variable opens the holes."""
-    tree = planned(reference, origin_line, with_switches)
+    tree = planned(without_other_tests(reference), origin_line, with_switches)
     tree[SWITCH] = reference[SWITCH]
     for manifest in (open_classes.MANIFEST, TRACK_MANIFEST):
         texts = open_classes.with_switches(texts_of(tree), exercises_of(reference, manifest))
@@ -357,12 +354,9 @@ def with_switches(text: str) -> str:
 
 def planned(reference: Mapping[str, File], origin_line: str, edit: Callable[[str], str]) -> Tree:
     """Returns a student's tree in which `edit` has changed the files with holes."""
-    reference = {name: file for name, file in reference.items() if not is_of_product(name)}
     found = holes_of(reference)
-    tree = without_files(
-        {name: edited(file, edit) if name in found else file for name, file in reference.items()},
-        {name for name in reference if name.startswith(REFERENCE_ONLY)},
-    )
+    tree = {name: file for name, file in reference.items() if is_handed_out(name)}
+    tree |= {name: edited(reference[name], edit) for name in found}
     for name, file in reference.items():
         if name.startswith(EXTRAS) and name not in NOT_COPIED:
             name = name.removeprefix(EXTRAS)
@@ -386,7 +380,7 @@ def holes_of(reference: Mapping[str, File]) -> dict[str, list[holes.Hole]]:
     complaints: list[str] = []
     places: dict[str, str] = {}
     for name, file in sorted(reference.items()):
-        if not name.endswith((".h", ".cc")) or name.startswith(REFERENCE_ONLY):
+        if not name.endswith((".h", ".cc")) or not is_handed_out(name):
             continue
         good, wrong = holes.find(file.text or "")
         complaints += [f"{name}:{one.line}: {one.message}" for one in wrong]
@@ -457,11 +451,10 @@ def verify(reference: Mapping[str, File], course: Course) -> None:
         if (count := len(solution.distinctive())) > 2:
             solutions.append(replace(solution, lines_min=max(3, count // 2 + 1)))
     texts = texts_of(tree)
-    binary = tree.keys() - texts.keys()  # The hand-out has these files, such as pictures.
     findings = [
         *leaks.marks(texts),
         *leaks.solutions(texts, solutions),
-        *leaks.dead_links(texts, reference.keys() - binary - unlinked(reference)),
+        *leaks.dead_links(texts, reference.keys() - unlinked(reference)),
     ]
     if findings:
         raise Failure("the hand-out would be wrong; see above", "\n".join(findings))

@@ -7,13 +7,14 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from tinykv.console import Failure
+from tinykv.soak.cluster import wait_until
 
 from .clients import Clients, bounds_of
 from .commands import PATIENT, CommandFailed
 from .model import Batch, Method, Scan
 from .shapes import SCRATCH, end_of
 from .stream import Stream, reports_deletion
-from .tasks import goal, wait_until
+from .tasks import goal
 
 DATA_AGREES = "the data agrees with the model"
 RESTORES = "the last backup restores"
@@ -140,11 +141,10 @@ class Backups:
         frame = b"\0" + len(message).to_bytes(4, "big") + message
 
         def attempt() -> None:
-            store = next(one for one in cluster.stores if one.pid)
             command = ["curl", "-sS", "--noproxy", "*", "--http2-prior-knowledge"]
             command += ["--max-time", str(DESTROY_SECONDS_MAX), "--data-binary", "@-"]
             command += ["-H", "content-type: application/grpc", "-H", "te: trailers"]
-            command.append(f"http://{store.address}/tikvpb.Tikv/UnsafeDestroyRange")
+            command.append(f"http://{cluster.running_store().address}/tikvpb.Tikv/UnsafeDestroyRange")
             response = b"".join(clients.commands.lines(command, frame))
             if response != EMPTY_RESPONSE:
                 raise CommandFailed(f"UnsafeDestroyRange has answered {response!r}", "")

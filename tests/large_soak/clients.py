@@ -8,7 +8,7 @@ from pathlib import Path
 
 from tinykv.soak.verdicts import LOGICAL_BITS, MIB
 
-from .cluster import Cluster
+from .cluster import DefaultCluster
 from .commands import OUTAGES, PATIENT, CommandFailed, Commands
 from .model import ABSENT, FOREVER, Batch, Method, Model, Scan, Step, check_scan
 from .shapes import DATA, Keys, end_of, escape
@@ -37,7 +37,7 @@ def timestamps_in(seconds: float) -> int:
 class Clients:
     """The clients of a cluster. It is thread-safe."""
 
-    cluster: Cluster
+    cluster: DefaultCluster
     commands: Commands
     tasks: Tasks
     model: Model
@@ -57,7 +57,7 @@ class Clients:
             self._delete(step)
         self.model.end(step, self.cluster.timestamp())
 
-    def scan(self, scan: Scan, cluster: Cluster | None = None) -> tuple[int, int]:
+    def scan(self, scan: Scan, cluster: DefaultCluster | None = None) -> tuple[int, int]:
         """Checks a scan, of our cluster or of a restored one. Returns the pairs and their bytes."""
         words = ["raw"] if scan.is_raw else []
         words += ["scan", escape(scan.start), "--limit", str(scan.limit)]

@@ -5,18 +5,20 @@ import math
 import re
 import time
 from collections.abc import Callable, Sequence
-from contextlib import ExitStack
+from dataclasses import dataclass
 from pathlib import Path
 
-from tinykv.cluster import plans
-from tinykv.soak.health import what_is_missing
+from tinykv.cluster import plans, scheduled
+from tinykv.cluster.address import Address
+from tinykv.cluster.server import Plan
+from tinykv.soak.cluster import Cluster
+from tinykv.soak.servers import Server
 
-from .. import harness
+from ..harness import free_addresses
 from .commands import PATIENT, CommandFailed, Commands, Json
 from .tasks import goal
 
 NO_CRASH = "no server has crashed"
-STORE_PROGRAM = plans.SERVERS[plans.TRANSACTIONS]
 
 # After its restart, a store may need this time to serve again.
 RECOVERY_SECONDS = 10.0
@@ -29,81 +31,75 @@ def stalls_in(log: str) -> list[str]:
     return [f"{at} {problem}" for at, problem in STALL.findall(log)]
 
 
-class Cluster(harness.Cluster):
-    """The servers of a cluster. Only the main thread may start and end them."""
+@dataclass
+class DefaultCluster(Cluster):
+    """A cluster with one scheduler. Only the main thread may start and end its servers."""
 
-    def __init__(
-        self,
-        folder: Path,
-        programs: Path,
-        commands: Commands,
-        on_start: Callable[[int], None],
-        store_flags: Sequence[str] = (),
-    ) -> None:
-        """Starts nothing yet. `on_start` gets the pid of each process."""
-        super().__init__(programs, folder, ExitStack())
-        self.kills = 0
-        self._whole_since = -math.inf  # The time of the last restart; infinite during a fault.
-        self._commands = commands
-        self._on_start = on_start
-        self._store_flags = store_flags
+    folder: Path
+    programs: Path
+    commands: Commands
+    on_start: Callable[[int], None]  # It gets the pid of each process.
+    check_load: Callable[[], None]
+    store_flags: Sequence[str] = ()
+    whole_since: float = -math.inf  # The time of the last restart; infinite during a fault.
 
     @property
     def address(self) -> str:
-        """All stores that were ever started, separated by commas."""
-        return self.addresses()
+        """All stores that were ever added, separated by commas."""
+        return ",".join(store.address for store in list(self.stores.values()))
 
-    def start_scheduler(self) -> None:
-        """Starts the scheduler without waiting."""
-        self._spawn(*self.add_schedulers(1))
+    def running_store(self) -> Server:
+        """Returns a store that is not down."""
+        return next(store for store in list(self.stores.values()) if store.pid)
 
-    def start_store(self, number: int) -> None:
-        """Starts the next new store, or one that was killed, without waiting."""
-        if number <= len(self.stores):
-            self._whole_since = time.monotonic()
-        else:
-            self.add_store(*self._store_flags)
-        self._spawn(self.stores[number - 1])
+    def add_scheduler(self) -> None:
+        """Adds the scheduler, without starting it."""
+        listen, status = free_addresses(2)
+        flags = ["--listen", str(listen), "--cluster.store-id", "1"]
+        flags += ["--cluster.stores", f"1={listen}"]
+        self.schedulers[1] = self._server("scheduler", 1, scheduled.PROGRAM, status, flags)
+
+    def add_store(self) -> Server:
+        """Adds the next store, without starting it."""
+        number, (listen, status) = len(self.stores) + 1, free_addresses(2)
+        flags = ["--listen", str(listen), "--cluster.scheduler", self.schedulers[1].address]
+        program = plans.SERVERS[plans.TRANSACTIONS]
+        store = self._server("store", number, program, status, [*flags, *self.store_flags])
+        self.stores[number] = store
+        return store
 
     def kill_store(self, number: int) -> None:
         """Kills a store with kill -9."""
         self.check()  # The kill must not hide a crash.
-        self._whole_since = math.inf
-        self.kills += 1
-        self.stores[number - 1].kill()
+        self.whole_since = math.inf
+        self.stores[number].kill()
+
+    def restart_store(self, number: int) -> None:
+        """Starts a store that was killed, without waiting."""
+        self.whole_since = time.monotonic()
+        self.stores[number].start()
 
     def watch_faults(self) -> Callable[[], bool]:
         """Returns a function that says whether a store has been down since this call."""
         begin = time.monotonic()
-        return lambda: self._whole_since + RECOVERY_SECONDS > begin
+        return lambda: self.whole_since + RECOVERY_SECONDS > begin
 
     def check(self) -> None:
-        """Raises a Failure if a server has ended by itself."""
-        with goal(NO_CRASH):
+        """Raises a Failure if a server has ended by itself, or if the load has failed."""
+        with goal(NO_CRASH):  # A crash explains the failures of the load, so it comes first.
             super().check()
+        self.check_load()
 
     def stop(self) -> None:
         """Stops all servers in order, and checks their exit status."""
         self.check()
         with goal(NO_CRASH):
-            for server in self.stores + self.schedulers:  # Stores need the scheduler to stop.
+            for server in reversed(self.servers):  # Stores need the scheduler to stop.
                 server.stop()
-
-    def silent_server(self) -> str:
-        """Returns which server does not serve yet, or ""."""
-        for server in self.servers:
-            if not server.report().get("serving"):
-                return f"{server.name} does not serve"
-        return ""
-
-    def what_is_missing(self) -> str:
-        """Returns why the cluster could not lose a store now, or ""."""
-        stores = self.stores
-        return what_is_missing([one.report() for one in stores], [one.name for one in stores])
 
     def ask(self, *words: str) -> list[Json]:
         """Runs a command that must succeed, and returns the objects that it prints."""
-        return self._commands.insist(lambda: self._commands.objects(self.address, *PATIENT, *words))
+        return self.commands.insist(lambda: self.commands.objects(self.address, *PATIENT, *words))
 
     def timestamp(self) -> int:
         """Returns a new timestamp."""
@@ -113,7 +109,7 @@ class Cluster(harness.Cluster):
         """Returns the problems and the notes of `tinykv-ctl doctor`."""
         found: list[Json] = []
         try:
-            for line in self._commands.lines(self._commands.ctl(self.address, "--json", "doctor")):
+            for line in self.commands.lines(self.commands.ctl(self.address, "--json", "doctor")):
                 found.append(json.loads(line))
         except CommandFailed as error:
             if not any("problem" in finding for finding in found):
@@ -122,7 +118,7 @@ class Cluster(harness.Cluster):
 
     def logged_stalls(self) -> list[str]:
         """Returns the findings with the cause `stalled` that the scheduler has ever logged."""
-        return stalls_in(self.schedulers[0].log_file.read_text(errors="replace"))
+        return stalls_in(self.schedulers[1].log())
 
     def what_is_not_ready(self) -> str:
         """Returns why a new cluster does not have all its features yet, or ""."""
@@ -131,6 +127,11 @@ class Cluster(harness.Cluster):
                 return str(finding.get("problem") or finding["note"])
         return ""
 
-    def _spawn(self, server: harness.Server) -> None:
-        server.spawn()
-        self._on_start(server.pid)
+    def _server(
+        self, role: str, number: int, program: str, status: Address, flags: Sequence[str]
+    ) -> Server:
+        data = self.folder / f"{role}-{number}"
+        flags = ["--data", str(data), "--status-listen", str(status), *flags]
+        log = data.with_suffix(".log")
+        plan = Plan(self.programs / program, flags, status, log, number, role=role)
+        return Server(plan, number, self.on_start)

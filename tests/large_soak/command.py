@@ -1,24 +1,18 @@
 """Adds the flags of ./tinykv soak --large, and runs it."""
 
 import argparse
-import os
 from collections.abc import Sequence
 from pathlib import Path
 
-from tinykv import build
-from tinykv.cluster import scheduled
-from tinykv.console import GREEN, RED, UsageError, colour, duration, say
+from tinykv.console import UsageError
 from tinykv.flags import Parser, whole_number
 from tinykv.soak import command as soak
-from tinykv.soak import ctl
-from tinykv.soak.run import show_verdicts, write_json
 from tinykv.soak.verdicts import MIB
 from tinykv.workspace import Workspace
 
-from .cluster import STORE_PROGRAM
+from ..harness import PROGRAMS, find_programs
 from .run import Options, run
 
-PROGRAMS = (ctl.PROGRAM, STORE_PROGRAM, scheduled.PROGRAM)
 DATA_MIB_DEFAULT = 2048
 
 OWN_FLAGS = ("data_mib", "region_mib", "programs")
@@ -76,20 +70,8 @@ def check_flags(parser: Parser, read: argparse.Namespace) -> None:
 
 def run_large(workspace: Workspace, read: argparse.Namespace) -> int:
     """Runs ./tinykv soak --large."""
-    if read.programs is None:
-        build.build(workspace, "release", PROGRAMS)
-        programs = workspace.program("release", ctl.PROGRAM).parent
-    else:
-        programs = read.programs.absolute()
-        for name in PROGRAMS:
-            if not os.access(programs / name, os.X_OK):
-                raise UsageError(f"--programs {read.programs}: the folder has no program {name}")
+    programs = find_programs(workspace, read.programs, PROGRAMS)
     data_bytes = (read.data_mib or DATA_MIB_DEFAULT) * MIB
     region_bytes = read.region_mib * MIB if read.region_mib else None
     outcome = run(workspace, Options(read.seed, data_bytes, region_bytes), programs)
-    show_verdicts(outcome.verdicts)
-    word = colour("passed", GREEN) if outcome.passed else colour("FAILED", RED)
-    say(f"{word} after {duration(outcome.seconds)}")
-    if read.json:
-        write_json(outcome, read.json)
-    return 0 if outcome.passed else 1
+    return soak.report(outcome, read.json)

@@ -2,33 +2,31 @@
 
 import contextlib
 import math
-import os
 import shutil
 import threading
-import time
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from pathlib import Path
 
+from tinykv.cluster.plans import TRANSACTIONS
 from tinykv.console import Failure, say
 from tinykv.soak import ctl, leftovers
 from tinykv.soak.leftovers import Record
 from tinykv.soak.load import Violation
-from tinykv.soak.run import tell_failure
-from tinykv.soak.servers import disk_bytes
+from tinykv.soak.run import Outcome, Struck, run_in_new_folder
 from tinykv.soak.verdicts import MIB, Verdict
 from tinykv.workspace import Workspace, shown
 
 from . import placement, schedule
 from .backups import DATA_AGREES, READERS_FAIL, RESTORES, Backup, Backups
 from .clients import Clients, timestamps_in
-from .cluster import NO_CRASH, Cluster
+from .cluster import NO_CRASH, DefaultCluster
 from .commands import COMMANDS_SUCCEED, Commands
 from .model import Model, Scan
-from .schedule import Heal, Kill, Start, Write
+from .schedule import Add, Heal, Kill, Restart, Write
 from .shapes import DATA, make_shapes
 from .stream import STREAM_AGREES, Stream
-from .tasks import Missed, Tasks, goal, wait_until
+from .tasks import Missed, Tasks, goal
 
 HEALTHY = "doctor finds no problem"
 NEVER_STALLED = "no busy server has counted as stalled"
@@ -46,7 +44,6 @@ STREAM_LAG_SECONDS_MAX = 60
 # each GiB in the cluster.
 WAIT_SECONDS_MAX = 300.0
 COMMAND_SECONDS_MAX = 600.0
-ASK_PAUSE_SECONDS = 1.0
 SETTLE_PAUSE_SECONDS = 10.0
 PROGRESS_SECONDS = 20.0
 
@@ -60,50 +57,26 @@ class Options:
     region_bytes: int | None = None  # None keeps the default of the stores.
 
 
-@dataclass
-class Outcome:
-    """The result of a run, as --json writes it."""
-
-    seed: int
-    data_bytes: int
-    seconds: float = 0.0
-    events: list[dict[str, float | str]] = field(default_factory=list)
-    verdicts: list[Verdict] = field(default_factory=list)
-    failure: str = ""
-
-    @property
-    def passed(self) -> bool:
-        """Whether nothing has failed."""
-        return not self.failure and all(verdict.passed for verdict in self.verdicts)
-
-
 def run(workspace: Workspace, options: Options, programs: Path) -> Outcome:
-    """Runs a whole soak. If it fails, its folder below .tinykv is kept."""
+    """Runs a whole soak. `programs` is the folder of the servers and tinykv-ctl."""
     parent = workspace.state / "soak-large"
-    leftovers.remove_all(parent)
-    parent.mkdir(parents=True, exist_ok=True)
+    leftovers.remove_all(parent)  # This frees disk space.
     check_machine(parent, options.data_bytes)
-    folder = parent / f"run-{os.getpid()}"
-    folder.mkdir()
-    record = Record(folder)
-    say(f"{options.data_bytes // MIB} MiB of data, seed {options.seed}; logs: {shown(folder)}")
-    try:
-        with contextlib.closing(Soak(folder, programs, options, record)) as soak:
-            outcome = soak.run()
-    except BaseException:
-        shutil.rmtree(folder)
-        raise
-    if outcome.passed:
-        shutil.rmtree(folder)
-    else:
-        record.keep()
-        if not outcome.failure:
-            say(f"data and logs are kept in {shown(folder)}")
+    outcome = Outcome(TRANSACTIONS, options.seed, network="loopback")
+
+    def work(folder: Path, record: Record, stack: contextlib.ExitStack) -> None:
+        say(f"{options.data_bytes // MIB} MiB of data, seed {options.seed}; logs: {shown(folder)}")
+        soak = Soak(folder, programs, options, record, outcome)
+        stack.callback(soak.close)
+        soak.run()
+
+    run_in_new_folder(parent, outcome, work)
     return outcome
 
 
 def check_machine(folder: Path, data_bytes: int) -> None:
     """Raises a Failure if the machine lacks disk space or curl."""
+    folder.mkdir(parents=True, exist_ok=True)
     needed, free = DISK_FACTOR * data_bytes + DISK_EXTRA_BYTES, shutil.disk_usage(folder).free
     if free < needed:
         raise Failure(
@@ -117,78 +90,86 @@ def check_machine(folder: Path, data_bytes: int) -> None:
 class Soak:
     """One run. Only tell() may be called from other threads."""
 
-    def __init__(self, folder: Path, programs: Path, options: Options, record: Record) -> None:
+    def __init__(
+        self, folder: Path, programs: Path, options: Options, record: Record, outcome: Outcome
+    ) -> None:
         self._folder = folder
         self._programs = programs
         self._options = options
         self._record = record
-        self._outcome = Outcome(options.seed, options.data_bytes)
-        self._begin = self._told = self._killed = time.monotonic()
+        self._outcome = outcome
+        self._told_at = self._killed_at = 0.0
         self._model = Model(make_shapes(options.seed, options.data_bytes))
         self._events = schedule.draw(self._model, options.seed)
         self._written: list[Write] = []
         self._tasks = Tasks()
         self._commands = Commands(programs / ctl.PROGRAM, folder / "commands.log", self._tasks)
-        self._clusters: list[Cluster] = []
+        self._clusters: list[DefaultCluster] = []
         self._cluster = self._new_cluster(folder)
         self._clients = Clients(
             self._cluster, self._commands, self._tasks, self._model, folder, options.seed
         )
         self._backups = Backups(self._clients, folder, self.tell)
 
-    def run(self) -> Outcome:
-        """Runs until the end, or until a failure makes further checks pointless."""
-        outcome = self._outcome
+    def run(self) -> None:
+        """Adds the verdicts to the outcome. Errors: Failure if further checks are pointless."""
+        verdicts = self._outcome.verdicts
         try:
             self._start(self._cluster, schedule.STORES)
             self._model.advance(self._cluster.timestamp())
             self._load()
+            self._outcome.written = len(self._model.steps)
             self._check_data()
             self._check_cluster()
             self._cluster.stop()
             self._check_backups()
-            kills = self._cluster.kills
+            kills = len(self._outcome.faults)
             self._note(NO_CRASH, f"{kills} kills of stores, and all servers have stopped in order")
-        except Failure as failure:
-            outcome.failure = str(failure)
-            if isinstance(failure, Missed):
-                outcome.verdicts.append(Verdict(failure.goal, False, str(failure)))
-            tell_failure(failure, self._folder)
-        if all(verdict.name != COMMANDS_SUCCEED for verdict in outcome.verdicts):
-            outcome.verdicts.append(self._commands.verdict())
-        outcome.seconds = time.monotonic() - self._begin
-        return outcome
+        except Missed as missed:
+            verdicts.append(Verdict(missed.goal, False, str(missed)))
+            raise
+        finally:
+            if all(verdict.name != COMMANDS_SUCCEED for verdict in verdicts):
+                verdicts.append(self._commands.verdict())
 
     def close(self) -> None:
         """Ends all threads and processes."""
         try:
             self._commands.cancel()
         finally:
-            for cluster in self._clusters:
-                cluster.stack.close()
+            for server in (server for cluster in self._clusters for server in cluster.servers):
+                server.kill()
 
     def tell(self, what: str) -> None:
-        """Prints an event, and adds it to the outcome."""
-        self._told = time.monotonic()
-        self._outcome.events.append({"at": self._told - self._begin, "what": what})
-        say(f"{self._told - self._begin:7.1f} s  {what}")
+        """Prints an event."""
+        self._told_at = self._cluster.now()
+        say(f"{self._told_at:7.1f} s  {what}")
 
-    def _new_cluster(self, folder: Path) -> Cluster:
+    def _new_cluster(self, folder: Path) -> DefaultCluster:
         limit = self._options.region_bytes
-        flags = ["--cluster.region-bytes", str(limit)] if limit else []
-        cluster = Cluster(folder, self._programs, self._commands, self._record.started, flags)
+        cluster = DefaultCluster(
+            stores={},
+            schedulers={},
+            whole_seconds_max=WAIT_SECONDS_MAX,
+            folder=folder,
+            programs=self._programs,
+            commands=self._commands,
+            on_start=self._record.started,
+            check_load=self._check_load,
+            store_flags=["--cluster.region-bytes", str(limit)] if limit else [],
+        )
         self._clusters.append(cluster)
         return cluster
 
-    def _start(self, cluster: Cluster, stores: int) -> None:
-        cluster.start_scheduler()
-        self._wait(cluster.silent_server)
-        for number in range(1, stores + 1):
-            cluster.start_store(number)
-        self._wait(cluster.silent_server)
+    def _start(self, cluster: DefaultCluster, stores: int) -> None:
+        cluster.add_scheduler()
+        for _ in range(stores):
+            cluster.add_store()
+        cluster.start()
+        cluster.wait_whole()
         if stores < schedule.STORES:
             cluster.ask("scheduler", "config", "replicas", str(stores))
-        self._wait(cluster.what_is_not_ready, ASK_PAUSE_SECONDS)
+        self._wait(cluster.what_is_not_ready)
 
     def _load(self) -> None:
         """Follows the schedule, while all other clients run."""
@@ -225,21 +206,29 @@ class Soak:
 
         return self._tasks.start(DATA_AGREES, work)
 
-    def _inject(self, event: Heal | Kill | Start, stream: Stream) -> None:
-        if isinstance(event, Heal):
-            with goal(HEALTHY):
-                self._wait(self._cluster.what_is_missing, ASK_PAUSE_SECONDS)
-        elif isinstance(event, Kill):
-            self._tick(event.delay_seconds)
-            self._cluster.kill_store(event.store)
-            self._killed = time.monotonic()
-            self.tell(f"killed store-{event.store}, at {self._progress():.0%} of the data")
-        else:
-            self._tick(max(0.0, self._killed + event.down_seconds_min - time.monotonic()))
-            verb = "restarted" if event.store <= len(self._cluster.stores) else "added"
-            self._cluster.start_store(event.store)
-            stream.interrupt()
-            self.tell(f"{verb} store-{event.store}")
+    def _inject(self, event: Heal | Kill | Restart | Add, stream: Stream) -> None:
+        cluster = self._cluster
+        match event:
+            case Heal():
+                with goal(HEALTHY):
+                    cluster.wait_whole()
+            case Kill(store, delay_seconds):
+                cluster.run_for(delay_seconds)
+                cluster.kill_store(store)
+                self._killed_at = cluster.now()
+                self.tell(f"killed store-{store}, at {self._progress():.0%} of the data")
+            case Restart(store, down_seconds_min):
+                cluster.run_for(self._killed_at + down_seconds_min - cluster.now())
+                cluster.restart_store(store)
+                stream.interrupt()
+                at, name = self._killed_at, cluster.stores[store].name
+                self._outcome.faults.append(Struck(at, "kill-store", name, cluster.now() - at, {}))
+                self.tell(f"restarted {name}")
+            case Add():
+                added = cluster.add_store()
+                added.start()
+                stream.interrupt()
+                self.tell(f"added {added.name}")
 
     def _check_data(self) -> None:
         """Scans all keys, and makes the last backup meanwhile."""
@@ -252,21 +241,21 @@ class Soak:
         scanner = self._tasks.start(DATA_AGREES, scan)
         self._join([scanner, self._tasks.start(RESTORES, self._backups.make)])
 
-    def _scan_all(self, scan: Scan, restored: Cluster | None = None) -> str:
+    def _scan_all(self, scan: Scan, restored: DefaultCluster | None = None) -> str:
         pairs, size = self._clients.scan(scan, restored)
         raw_pairs, raw_size = self._clients.scan(Scan(b"", b"", scan.first, is_raw=True), restored)
         return f"{pairs} pairs and {raw_pairs} raw ones with {(size + raw_size) / MIB:.0f} MiB"
 
     def _check_cluster(self) -> None:
         """Waits until the cluster has split and moved its regions, and judges the result."""
-        end = time.monotonic() + WAIT_SECONDS_MAX
+        end = self._cluster.now() + WAIT_SECONDS_MAX
         while True:
             verdicts = self._judge_cluster()
             missed = [verdict for verdict in verdicts if not verdict.passed]
-            if not missed or time.monotonic() > end:
+            if not missed or self._cluster.now() > end:
                 break
             self.tell(f"waiting until {missed[0].name}: {missed[0].figures}")
-            self._tick(SETTLE_PAUSE_SECONDS)
+            self._cluster.run_for(SETTLE_PAUSE_SECONDS)
         stalls = self._cluster.logged_stalls()
         figures = "; ".join(stalls) or "the scheduler has logged no such finding"
         self._outcome.verdicts += [*verdicts, Verdict(NEVER_STALLED, not stalls, figures)]
@@ -331,22 +320,20 @@ class Soak:
         total = sum(event.size_bytes for event in self._events if isinstance(event, Write))
         return sum(write.size_bytes for write in self._written) / total
 
-    def _tick(self, seconds: float = 0.1) -> None:
-        """Sleeps, and raises the failure of any server or thread. A crash explains the others."""
-        time.sleep(seconds)
-        for cluster in self._clusters:
-            cluster.check()
+    def _check_load(self) -> None:
+        """Raises the failure of any thread or command, and prints the progress now and then."""
         self._tasks.check()
         self._commands.check(COMMAND_SECONDS_MAX * math.ceil(self._options.data_bytes / GIB))
-        if time.monotonic() - self._told > PROGRESS_SECONDS:
-            used = sum(disk_bytes(one.data) for each in self._clusters for one in each.servers)
+        if self._cluster.now() - self._told_at > PROGRESS_SECONDS:
+            used = sum(one.disk_bytes() for each in self._clusters for one in each.servers)
             self.tell(
                 f"{self._progress():.0%} is written; the servers use {used / GIB:.1f} GiB of disk"
             )
 
-    def _wait(self, missing: Callable[[], str], pause_seconds: float = 0.1) -> None:
-        wait_until(missing, WAIT_SECONDS_MAX, lambda: self._tick(pause_seconds))
-        self._tick(0)
+    def _wait(self, missing: Callable[[], str]) -> None:
+        running = self._clusters[-1]  # The others have stopped.
+        running.wait_until(missing, WAIT_SECONDS_MAX)
+        running.check()
 
     def _wait_for(self, stream: Stream, timestamp: int) -> None:
         with goal(STREAM_AGREES):
@@ -354,6 +341,7 @@ class Soak:
 
     def _join(self, threads: Sequence[threading.Thread], running_max: int = 0) -> None:
         """Waits until threads have ended. Their commands and waits have limits."""
+        running = self._clusters[-1]
         while sum(thread.is_alive() for thread in threads) > running_max:
-            self._tick()
-        self._tick(0)
+            running.tick()
+        running.check()

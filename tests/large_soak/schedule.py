@@ -39,14 +39,19 @@ class Kill:
 
 
 @dataclass(frozen=True)
-class Start:
-    """Starts a store that was killed, or a new one."""
+class Restart:
+    """Starts the store that was killed."""
 
     store: int
-    down_seconds_min: float = 0.0
+    down_seconds_min: float
 
 
-Event = Write | Heal | Kill | Start
+@dataclass(frozen=True)
+class Add:
+    """Starts a new store."""
+
+
+Event = Write | Heal | Kill | Restart | Add
 
 
 def writes_of(model: Model, source: random.Random) -> list[Write]:
@@ -75,10 +80,10 @@ def draw(model: Model, seed: int) -> list[Event]:
         begin, end = (len(writes) * n // len(victims) for n in (part, part + 1))
         own: list[Event] = [*writes[begin:end]]
         killed = source.randrange(1, len(own) - 2)
-        own.insert(killed + source.choice([2, 3]), Start(victim, source.uniform(*DOWN_SECONDS)))
+        own.insert(killed + source.choice([2, 3]), Restart(victim, source.uniform(*DOWN_SECONDS)))
         own.insert(killed + 1, Kill(victim, source.uniform(0, KILL_DELAY_SECONDS_MAX)))
         own.insert(killed, Heal())
         if part == 1:
-            own.insert(source.choice([0, killed + 3, len(own)]), Start(new_store))
+            own.insert(source.choice([0, killed + 3, len(own)]), Add())
         events += own
     return events

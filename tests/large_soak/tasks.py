@@ -2,11 +2,10 @@
 
 import contextlib
 import threading
-import time
 from collections.abc import Callable, Iterator
 
 from tinykv.console import Failure
-from tinykv.soak.arena import POLL_SECONDS, STEP_SECONDS_MAX
+from tinykv.soak.cluster import POLL_SECONDS
 
 
 class Missed(Failure):
@@ -70,15 +69,3 @@ class Tasks:
         """Waits for all threads. REQUIRES: they are cancelled, and their programs have ended."""
         for thread in self._threads:
             thread.join()
-
-
-def wait_until(missing: Callable[[], str], seconds_max: float, pause: Callable[[], None]) -> None:
-    """Calls `pause` until `missing` returns "". Errors: Failure after `seconds_max`."""
-    waited, before = 0.0, time.monotonic()
-    while why := missing():
-        now = time.monotonic()
-        waited += min(now - before, STEP_SECONDS_MAX)  # The machine may have been asleep.
-        before = now
-        if waited > seconds_max:
-            raise Failure(f"after {seconds_max:.0f} s: {why}")
-        pause()

@@ -74,8 +74,10 @@ class ScheduleTest(unittest.TestCase):
                 self.assertEqual(events, schedule.draw(model, seed))
                 started, running, killed = {1, 2, 3}, {1, 2, 3}, []
                 for place, event in enumerate(events):
-                    if isinstance(event, schedule.Start):
-                        started.add(event.store)
+                    if isinstance(event, schedule.Add):
+                        started.add(4)
+                        running.add(4)
+                    if isinstance(event, schedule.Restart):
                         running.add(event.store)
                     if isinstance(event, schedule.Heal | schedule.Kill):
                         self.assertEqual(running, started)

@@ -6,7 +6,7 @@ import json
 import os
 from unittest import mock
 
-from tests.large_soak.command import PROGRAMS
+from tests.harness import PROGRAMS
 from tests.large_soak.commands import ATTEMPTS_MAX, Commands
 from tests.large_soak.tasks import Tasks
 from tests.tools.helpers import ScratchTest
@@ -36,7 +36,7 @@ class LargeCommandTest(ScratchTest):
             self.soak("--minutes", "1")
         with self.assertRaisesRegex(UsageError, "--data-mib needs --large"):
             cli.dispatch(self.workspace, ["soak", "--data-mib", "100"])
-        with self.assertRaisesRegex(UsageError, "has no program tinykv-ctl"):
+        with self.assertRaisesRegex(UsageError, "the folder lacks .*tinykv-ctl"):
             self.soak("--programs", str(self.root))
 
     def test_a_handout_lacks_the_flag(self):
@@ -60,12 +60,11 @@ class LargeCommandTest(ScratchTest):
     def test_an_interrupted_run_leaves_nothing(self):
         pid = self.root / "pid"
 
-        def interrupt(_cluster):
+        def interrupt(_server):
             if pid.exists() and pid.read_text():
                 raise KeyboardInterrupt
-            return "the scheduler does not serve"
 
-        with mock.patch("tests.large_soak.cluster.Cluster.silent_server", interrupt):
+        with mock.patch("tinykv.soak.servers.Server.report", interrupt):
             with self.assertRaises(KeyboardInterrupt):
                 self.soak(script=f"echo $$ > {pid}; exec sleep 100")
         self.assertEqual(self.kept(), [])

@@ -232,7 +232,7 @@ class ArenaTest(unittest.TestCase):
         answers = iter(["no", "no", "no", ""])
         arena = self.arena()
         arena.tick = mock.Mock()
-        with mock.patch("tinykv.soak.arena.time", mock.Mock(monotonic=lambda: next(times))):
+        with mock.patch("tinykv.soak.cluster.time", mock.Mock(monotonic=lambda: next(times))):
             arena.wait_until(lambda: next(answers), 60.0)
         self.assertEqual(arena.tick.call_count, 3)
 

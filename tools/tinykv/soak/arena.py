@@ -5,15 +5,13 @@ from __future__ import annotations
 import random
 import threading
 import time
-from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 
 from ..cluster.leader import regions
-from ..console import Failure
+from .cluster import WHOLE_SECONDS_MAX, Cluster, Report
 from .ctl import Ctl
 from .disk import OwnDisk
 from .health import (
-    leading_schedulers,
     leading_stores,
     log_entries,
     lost_store,
@@ -21,25 +19,20 @@ from .health import (
     peers_by_region,
     removed_peer,
     unknown_regions,
-    what_is_missing,
 )
 from .load import Load
 from .network import Network
 from .regions import RegionChanges
 from .servers import Server
 
-# The longest times to wait until a fault has taken effect, and until all stores work again. A
-# fault can delay a write, so REST_SECONDS in run.py must exceed FELT_SECONDS_MAX.
+# The longest time to wait until a fault has taken effect. A fault can delay a write, so
+# REST_SECONDS in run.py must exceed it.
 FELT_SECONDS_MAX = 60.0
-WHOLE_SECONDS_MAX = 180.0
 
 # The shortest duration of a fault. It exceeds two election timeouts, so each store that loses its
 # leader starts an election.
 HOLD_SECONDS_MIN = 2.5
 
-POLL_SECONDS = 0.1
-# One round of checks takes at most this long, unless the whole machine was asleep or paused.
-STEP_SECONDS_MAX = 10.0
 SAMPLE_SECONDS = 3.0
 
 
@@ -77,11 +70,9 @@ class Standstill:
 
 
 @dataclass
-class Arena:
-    """The running system of a soak."""
+class Arena(Cluster):
+    """A cluster with its network, under the load of tinykv-soak-load."""
 
-    stores: dict[int, Server]
-    schedulers: dict[int, Server]  # Empty if there are none. The regions then never change.
     network: Network
     load: Load
     workers: int
@@ -93,26 +84,12 @@ class Arena:
     ctl: Ctl | None = None  # None if there are no schedulers, like `changes`.
     changes: RegionChanges | None = None
     standstill: Standstill = field(default_factory=Standstill)
-    begin: float = field(default_factory=time.monotonic)
     samples: list[Sample] = field(default_factory=list)
     scheduler_disks: dict[int, OwnDisk] = field(default_factory=dict)  # It may be empty.
-
-    def now(self) -> float:
-        """Returns the seconds since the start."""
-        return time.monotonic() - self.begin
-
-    @property
-    def servers(self) -> list[Server]:
-        """All servers. The schedulers are first, because new stores need them."""
-        return [*self.schedulers.values(), *self.stores.values()]
 
     def ids(self) -> set[int]:
         """Returns the ids of all stores in the cluster."""
         return {store.id for store in self.stores.values() if store.id}
-
-    def reports(self, stores: Iterable[int]) -> list[dict | None]:
-        """Returns the stores' answers to GET /status."""
-        return [self.stores[number].report() for number in stores]
 
     def listed_regions(self) -> list[dict]:
         """Returns the objects of `tinykv-ctl --json region list`, or none without schedulers."""
@@ -140,17 +117,15 @@ class Arena:
         """Returns all stores except one."""
         return [number for number in self.stores if number != store]
 
-    def tick(self) -> None:
+    def check(self) -> None:
         """Checks the servers and the load, and takes a sample from time to time."""
         self.load.check()
         if self.changes:
             self.changes.check()
-        for server in self.servers:
-            server.check()
+        super().check()
         last = self.samples[-1].at if self.samples else -SAMPLE_SECONDS
         if self.now() - last >= SAMPLE_SECONDS:
             self.samples += [self._sample(server) for server in self.servers if server.pid]
-        time.sleep(POLL_SECONDS)
 
     def _sample(self, server: Server) -> Sample:
         report = server.report()
@@ -163,55 +138,11 @@ class Arena:
             log_entries=log_entries(report) if regions(report) else None,
         )
 
-    def wait_until(self, missing: Callable[[], str], seconds_max: float) -> None:
-        """Waits until `missing` returns "". Errors: Failure after `seconds_max`."""
-        waited, before = 0.0, time.monotonic()
-        while why := missing():
-            now = time.monotonic()
-            # Do not count the time during which the machine has slept or was paused.
-            waited += min(now - before, STEP_SECONDS_MAX)
-            before = now
-            if waited > seconds_max:
-                raise Failure(f"after {seconds_max:.0f} s: {why}")
-            self.tick()
-
-    def wait_whole(self) -> list[dict | None]:
-        """Waits until all servers serve, and all regions have a leader and peers that keep up.
-
-        The scheduler must know all regions. Returns the reports of the stores that show this.
-        """
-        reports: list[dict | None] = []
-
-        def missing() -> str:
-            reports[:] = self.reports(self.stores)
-            names = [store.name for store in self.stores.values()]
-            return what_is_missing(reports, names) or self._missing_regions(reports)
-
-        if self.schedulers:
-            self.leading_scheduler()
-        self.wait_until(missing, WHOLE_SECONDS_MAX)
-        return reports
-
-    def _missing_regions(self, reports: list[dict | None]) -> str:
-        """Returns whether the scheduler lacks regions, which the stores have reported, or ""."""
-        if self.ctl is None:
-            return ""
+    def _missing_in(self, reports: list[Report]) -> str:
+        """Also requires that the scheduler knows all regions that the stores have reported."""
+        if (trouble := super()._missing_in(reports)) or self.ctl is None:
+            return trouble
         return unknown_regions(self.ctl("store", "list"), len(peers_by_region(reports)))
-
-    def leading_scheduler(self) -> Server:
-        """Waits until all schedulers work, and returns the one that leads."""
-        leading: set[int] = set()
-
-        def missing() -> str:
-            reports = [scheduler.report() for scheduler in self.schedulers.values()]
-            names = [scheduler.name for scheduler in self.schedulers.values()]
-            leading.clear()
-            leading.update(leading_schedulers(reports))
-            trouble = what_is_missing(reports, names)
-            return trouble or ("" if len(leading) == 1 else f"{len(leading)} schedulers lead")
-
-        self.wait_until(missing, WHOLE_SECONDS_MAX)
-        return self.schedulers[leading.pop()]
 
     def wait_dashboard(self, is_available: bool) -> None:
         """Waits until the scheduler's dashboard agrees with what the clients have seen."""
@@ -281,9 +212,3 @@ class Arena:
     def hold(self) -> None:
         """Lets a fault last for some more time."""
         self.run_for(HOLD_SECONDS_MIN + self.random.uniform(0, self.hold_seconds_max))
-
-    def run_for(self, seconds: float) -> None:
-        """Lets the load run for some time."""
-        end = time.monotonic() + seconds
-        while time.monotonic() < end:
-            self.tick()

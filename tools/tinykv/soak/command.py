@@ -40,7 +40,7 @@ Meanwhile, regions split and move, and faults are injected and repaired:
 
 Each fault lasts until it has taken effect. Afterwards, all servers must work again, and all
 keys are read. Without --minutes, each fault occurs once. With it, faults continue in an order
-that the seed determines. docs/internals/testing.md lists the conditions.
+that the seed determines. docs/internals/soak.md lists the conditions.
 As root, it tests four stores and three schedulers of stage 4, each in its own network
 namespace; otherwise three stores of stage 2, whose single region never changes. Exits 0 only if
 all conditions hold.
@@ -133,9 +133,14 @@ def run_with_faults(workspace: Workspace, read: argparse.Namespace) -> int:
     if options.history:
         level = f" --isolation {SERIALIZABLE}" if is_serializable else ""
         say(f"the history is not checked yet: ./tinykv check-history {options.history}{level}")
+    return report(outcome, options.json)
+
+
+def report(outcome: Outcome, json_file: Path | None) -> int:
+    """Prints the result, and writes the file of --json. Returns the exit status."""
     show(outcome)
-    if options.json:
-        write_json(outcome, options.json)
+    if json_file:
+        write_json(outcome, json_file)
     return 0 if outcome.passed else 1
 
 

@@ -17,7 +17,8 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from ..cluster.leader import regions
-from .arena import FELT_SECONDS_MAX, WHOLE_SECONDS_MAX, Arena
+from .arena import FELT_SECONDS_MAX, Arena
+from .cluster import WHOLE_SECONDS_MAX
 from .disk import SCHEDULER_FREE_BYTES_WHEN_FULL
 from .goals import Goals
 from .health import leading_stores

@@ -52,7 +52,9 @@ def missing_leader(reports: Iterable[dict | None]) -> str:
     return "" if found else "no store has a region"
 
 
-def what_is_missing(reports: Sequence[dict | None], names: Iterable[str]) -> str:
+def what_is_missing(
+    reports: Sequence[dict | None], names: Iterable[str], peers_min: int = PEERS_MIN
+) -> str:
     """Returns why the cluster is not healthy, such as a peer that lags, or "".
 
     The schedulers keep their data in a cluster of their own, with one region.
@@ -65,16 +67,16 @@ def what_is_missing(reports: Sequence[dict | None], names: Iterable[str]) -> str
     if trouble := missing_leader(reports):
         return trouble
     for region, peers in peers_by_region(reports).items():
-        if trouble := missing_peer(peers):
+        if trouble := missing_peer(peers, peers_min):
             return f"region {region}: {trouble}"
     return ""
 
 
-def missing_peer(peers: Mapping[int, dict]) -> str:
+def missing_peer(peers: Mapping[int, dict], peers_min: int) -> str:
     """Returns which peer a region lacks, or "". REQUIRES: the region has a leader."""
     leader = leader_of(peers)
     assert leader is not None
-    if len(leader["peers"]) < PEERS_MIN:
+    if len(leader["peers"]) < peers_min:
         return f"it has only {len(leader['peers'])} peers"
     for member in leader["peers"]:
         store = member["store_id"]

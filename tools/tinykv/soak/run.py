@@ -8,10 +8,9 @@ import os
 import random
 import shutil
 import time
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
-from typing import Any
 
 from ..cluster import group
 from ..cluster.plans import TRANSACTIONS
@@ -131,43 +130,47 @@ class Outcome:
 
 
 def run(workspace: Workspace, options: Options, programs: Path) -> Outcome:
-    """Runs a whole soak. `programs` is the folder of the server and the load.
-
-    If the run fails, its folder below .tinykv is kept. Otherwise it is removed.
-    """
-    leftovers.remove_all(workspace.state / "soak")
-    folder = workspace.state / "soak" / f"run-{os.getpid()}"
-    folder.mkdir(parents=True)
+    """Runs a whole soak. `programs` is the folder of the server and the load."""
     outcome = Outcome(options.stage, options.seed, options.network)
-    record = Record(folder)
+
+    def work(folder: Path, record: Record, stack: contextlib.ExitStack) -> None:
+        arena = build(folder, record, programs, options, stack)
+        soak(arena, options, outcome)
+        outcome.verdicts += final_verdicts(arena, options)
+
+    run_in_new_folder(workspace.state / "soak", outcome, work)
+    return outcome
+
+
+def run_in_new_folder(
+    parent: Path, outcome: Outcome, work: Callable[[Path, Record, contextlib.ExitStack], None]
+) -> None:
+    """Calls `work`, which adds its results to `outcome`. The stack ends its processes.
+
+    If the run fails, its folder below `parent` is kept. Otherwise it is removed.
+    """
+    leftovers.remove_all(parent)
+    folder = parent / f"run-{os.getpid()}"
+    folder.mkdir(parents=True)
+    record, begin = Record(folder), time.monotonic()
     try:
         with contextlib.ExitStack() as stack:
-            arena = build(folder, record, programs, options, stack)
-            try:
-                soak(arena, options, outcome)
-                outcome.verdicts += final_verdicts(arena, options)
-            finally:
-                outcome.seconds = arena.now()
+            work(folder, record, stack)
     except Failure as failure:
         outcome.failure = str(failure)
-        tell_failure(failure, folder)
+        if failure.details:
+            say(failure.details.rstrip())
+        kind = "wrong answer" if isinstance(failure, Violation) else "failed"
+        say(f"{colour(kind, RED)}: {failure}")
     except BaseException:
         shutil.rmtree(folder)
         raise
+    outcome.seconds = time.monotonic() - begin
     if outcome.passed:
         shutil.rmtree(folder)
     else:
         record.keep()
-    return outcome
-
-
-def tell_failure(failure: Failure, folder: Path) -> None:
-    """Prints a failure, and where the logs are."""
-    if failure.details:
-        say(failure.details.rstrip())
-    kind = "wrong answer" if isinstance(failure, Violation) else "failed"
-    say(f"{colour(kind, RED)}: {failure}")
-    say(f"data and logs are kept in {shown(folder)}")
+        say(f"data and logs are kept in {shown(folder)}")
 
 
 def build(
@@ -207,7 +210,7 @@ def build(
     hold = HOLD_SECONDS_MAX if options.minutes else 0.0
     arena = Arena(stores, schedulers, net, load, WORKERS, source, hold, own_disk)
     arena.scheduler_disks = disks
-    start(arena)
+    arena.start()
     if schedulers:
         arena.ctl = Ctl(programs / ctl.PROGRAM, addresses(net, numbers))
         key = account_text if options.stage >= TRANSACTIONS else key_text
@@ -215,16 +218,6 @@ def build(
         arena.changes = RegionChanges(arena.ctl, log, options.seed, arena.ids, key)
         stack.callback(arena.changes.stop)
     return arena
-
-
-def start(arena: Arena) -> None:
-    """Starts a new cluster. A new store needs a scheduler that leads."""
-    for scheduler in arena.schedulers.values():
-        scheduler.start(new="true")
-    if arena.schedulers:
-        arena.leading_scheduler()
-    for store in arena.stores.values():
-        store.start(**({} if arena.schedulers else {"new": "true"}))
 
 
 def addresses(network: Network, hosts: Iterable[int]) -> str:
@@ -411,25 +404,20 @@ def show(outcome: Outcome) -> None:
         say("the longest time without a write, for each kind of fault:")
     for name, seconds in sorted(outcome.longest_gap_seconds.items()):
         say(f"  {name:<17} {seconds:5.1f} s")
-    show_verdicts(outcome.verdicts)
+    for verdict in outcome.verdicts:
+        word = colour("yes", GREEN) if verdict.passed else colour("NO ", RED)
+        say(f"  {word}  {verdict.name}: {verdict.figures}")
     if not outcome.failure:
         changes = sum(outcome.region_changes.values())
+        also = f" and {changes} changes of regions" if changes else ""
         say(
-            f"{len(outcome.faults)} faults and {changes} changes of regions in "
-            f"{duration(outcome.seconds)}, {outcome.written} acknowledged writes, and every answer "
-            "was correct"
+            f"{len(outcome.faults)} faults{also} in {duration(outcome.seconds)}, "
+            f"{outcome.written} acknowledged writes, and every answer was correct"
         )
     say(colour("passed", GREEN) if outcome.passed else colour("FAILED", RED))
 
 
-def show_verdicts(found: Iterable[Verdict]) -> None:
-    """Prints a line for each verdict."""
-    for verdict in found:
-        word = colour("yes", GREEN) if verdict.passed else colour("NO ", RED)
-        say(f"  {word}  {verdict.name}: {verdict.figures}")
-
-
-def write_json(outcome: Any, file: Path) -> None:
-    """Writes the result as JSON. `outcome` is a dataclass with the property `passed`."""
+def write_json(outcome: Outcome, file: Path) -> None:
+    """Writes the result as JSON."""
     content = {"passed": outcome.passed, **asdict(outcome), "written_at": int(time.time())}
     file.write_text(json.dumps(content, indent=2) + "\n", encoding="utf-8")

@@ -27,6 +27,7 @@ class Server:
         self.host = host
         self.id = 0  # In the cluster, according to the last report of the server; 0 if unknown.
         self.data = Path(group.pairs(plan.flags)["--data"])
+        self.address = group.pairs(plan.flags)["--listen"]
         self.starts = 0
         self._plan = plan
         self._on_start = on_start
@@ -50,7 +51,7 @@ class Server:
     @property
     def pid(self) -> int:
         """The pid, or 0 if there is no process."""
-        return self._child.pid if self._child else 0
+        return child.pid if (child := self._child) else 0
 
     def check(self) -> None:
         """Raises a Failure if the process has ended by itself."""
@@ -101,10 +102,13 @@ class Server:
         page = server.ask_json(self._plan.status_address.reachable, "GET", "/cluster")
         return (page or {}).get("cluster")
 
+    def log(self) -> str:
+        """Returns what the processes of this server have logged."""
+        return self._plan.log.read_text(encoding="utf-8", errors="replace")
+
     def merged_regions(self) -> set[str]:
         """Returns the ids of the regions that merges have created here, according to the log."""
-        log = self._plan.log.read_text(encoding="utf-8", errors="replace")
-        return set(re.findall(r"merged two regions.*into\D+(\d+)", log))
+        return set(re.findall(r"merged two regions.*into\D+(\d+)", self.log()))
 
     def memory_bytes(self) -> int:
         """Returns the resident memory of the process, or 0."""
