@@ -13,6 +13,7 @@ from functools import cache
 from pathlib import Path
 from types import ModuleType
 
+from tinykv import course as courses
 from tinykv import cpp_text
 from tinykv.console import Failure, say, warn
 from tinykv.course import OPEN, Course
@@ -21,10 +22,10 @@ from tinykv.solution import SECOND_SOLUTIONS, text_of
 from tinykv.text import for_compiler, read_text
 from tinykv.workspace import EDITABLE, HANDOUT, Workspace, here, shown
 
-from .handout import open_classes, repository, tree
+from .handout import open_classes, tree
 from .handout.check import lay_out
 from .handout.tree import File, Tree, read_project
-from .mutants import patches
+from .mutants import patches, second_solutions
 
 # No other part needs these, so a course may leave them out.
 OPTIONAL_PARTS = ("4e",)
@@ -37,10 +38,11 @@ def write(checkout: Workspace, solution: str, stage: int, copy: Workspace) -> No
     path = Path(solution)
     files = read_project(checkout)
     if not path.is_absolute():
-        names = solution.split("+")
-        files = patched(files, [checkout.root / SECOND_SOLUTIONS / f"{n}.patch" for n in names])
+        for name in solution.split("+"):
+            folder = checkout.root / SECOND_SOLUTIONS / name
+            files = patched(files, folder, second_solutions.diff(checkout.root, folder))
     elif path.is_file():
-        files = patched(files, [path])
+        files = patched(files, path, read_text(path, "surrogateescape"))
     elif (path / EDITABLE).is_file() and Workspace(path).is_handout:
         files = with_handout(files, path, stage)
         if origin_of(path).split()[:3] != tree.origin(checkout).split()[:3]:
@@ -54,26 +56,23 @@ def write(checkout: Workspace, solution: str, stage: int, copy: Workspace) -> No
         say(f"the student's files are listed in {shown(copy.root / EDITABLE)}")
 
 
-def patched(reference: Tree, files: Sequence[Path]) -> Tree:
-    """Returns the reference after these patches."""
-    for file in files:
-        patch = read_text(file, "surrogateescape")
-        names = {name for pair in patches.DIFF.findall(patch) for name in pair}
-        if not names:
-            raise Failure(f"{shown(file)} is no patch as git diff makes it, and no hand-out")
-        with tempfile.TemporaryDirectory(prefix="tinykv-solution-") as folder:
-            tree.write_tree({n: reference[n] for n in names & reference.keys()}, Path(folder))
-            if error := patches.apply(Path(folder), patch):
-                raise Failure(f"{shown(file)} does not apply to this checkout; see above", error)
-            changed = tree.read_reference(Workspace(Path(folder)))
-        reference = {name: one for name, one in reference.items() if name not in names} | changed
-        say(f"{shown(file)} changes {len(names)} files")
-    return reference
+def patched(reference: Tree, origin: Path, patch: str) -> Tree:
+    """Returns the reference after a patch. Messages name its `origin`."""
+    names = {name for pair in patches.DIFF.findall(patch) for name in pair}
+    if not names:
+        raise Failure(f"{shown(origin)} is no patch as git diff makes it, and no hand-out")
+    with tempfile.TemporaryDirectory(prefix="tinykv-solution-") as folder:
+        tree.write_tree({n: reference[n] for n in names & reference.keys()}, Path(folder))
+        if error := patches.apply(Path(folder), patch):
+            raise Failure(f"{shown(origin)} does not apply to this checkout; see above", error)
+        changed = tree.read_reference(Workspace(Path(folder)))
+    say(f"{shown(origin)} changes {len(names)} files")
+    return {name: one for name, one in reference.items() if name not in names} | changed
 
 
 def with_handout(reference: Tree, root: Path, stage: int) -> Tree:
     """Returns the reference with the files that would be graded in a hand-out."""
-    course = repository.course_of(root)
+    course = courses.of(Workspace(root))
     parts = tree.parts_of(tree.whole_tree(reference, "", course))
     check_version(root, course, parts, stage)
     theirs: dict[str, bytes] = {}
@@ -214,7 +213,7 @@ def without_our_design(reference: Tree, course: Course, given: Sequence[str]) ->
     texts = tree.texts_of(reference)
     emptied = open_classes.emptied(texts, classes)
     removed = {name for one in classes for name in one.removed}
-    # The product may need a helper that the hand-out lacks.
+    # The database may need a helper that the hand-out lacks.
     for name in texts.keys() - removed - emptied.keys():
         for _, header in cpp_text.includes(texts[name]) if name.endswith((".h", ".cc")) else []:
             removed -= {header, f"{header.removesuffix('.h')}.cc"}

@@ -20,7 +20,7 @@ from tinykv.classroom import autograde, layout, sandbox
 from tinykv.classroom import kit as kits
 from tinykv.classroom.kit import Kit
 from tinykv.console import Failure, say, warn
-from tinykv.files import write_atomically
+from tinykv.files import present, write_atomically
 from tinykv.flags import Parser, seed, whole_number
 from tinykv.grade.report import printable
 from tinykv.process import thread_pool
@@ -83,7 +83,7 @@ def command(ours: Workspace, parser: Parser, words: Sequence[str]) -> int:
         (folder / "bugs").mkdir(parents=True, exist_ok=True)
         # The feedback and the certificates reveal the first seed of the grading.
         file = folder / "seed.txt"
-        before = read_text(file, "replace").strip() if file.exists() else ""
+        before = read_text(file, "replace").strip() if present(file) else ""
         secret = first_seed(file, read.seed)
         if before and read.seed is not None and before != str(secret):
             warn(f"this is another seed; --seed {printable(before)} would go back")
@@ -217,7 +217,7 @@ def publish(sheets: Mapping[Student, Sheet], part: str, folder: Path) -> None:
         folder / "sheets.html": pages.page(f"Checkoff {part}", papers),
         folder / "key.html": pages.page(title, [f"<h1>{title}</h1>", pages.SCALE, *keys]),
     }
-    there = [file for file in texts if file.is_file()]
+    there = [file for file in texts if present(file)]
     if any(file.read_bytes() != texts[file].encode() for file in there):
         kept = tempfile.mkdtemp(prefix=time.strftime("earlier-%Y-%m-%d-%H%M%S-"), dir=folder)
         for file in there:

@@ -19,7 +19,7 @@ from tinykv.classroom.marks import marks_of, total
 from tinykv.console import Failure, UsageError, did_you_mean, say, warn
 from tinykv.cost.ladders import Ladder
 from tinykv.cost.measure import covered
-from tinykv.files import PRIVATE, make_private_folder, with_umask, write_atomically
+from tinykv.files import PRIVATE, make_private_folder, present, with_umask, write_atomically
 from tinykv.flags import Parser, seed, whole_number
 from tinykv.grade import points
 from tinykv.grade.report import printable
@@ -237,7 +237,7 @@ def limits_of(release: Workspace, parts: Sequence[str], read: argparse.Namespace
 
 def first_seed(file: Path, chosen: int | None) -> int:
     """Returns the chosen seed, or else that of the last run, or else a secret one."""
-    if chosen is None and file.exists():
+    if chosen is None and present(file):
         return seed(read_text(file).strip())
     number = 1_000_000 + secrets.randbelow(10**12) if chosen is None else chosen
     write_atomically(file, f"{number}\n")

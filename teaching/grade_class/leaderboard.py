@@ -12,7 +12,7 @@ from pathlib import Path
 from tinykv.classroom.marks import flags_of
 from tinykv.console import Failure
 from tinykv.cost.ladders import RUNGS, Ladder
-from tinykv.files import write_atomically
+from tinykv.files import present, write_atomically
 from tinykv.workspace import shown
 
 from .gradebook import STYLE, Row, as_text, csv_text
@@ -46,7 +46,7 @@ def pseudonyms(students: Sequence[Student], out: Path) -> dict[str, str]:
 
     They follow from a secret in `out`, so later runs give the same ones.
     """
-    if not (out / KEY).exists():
+    if not present(out / KEY):
         write_atomically(out / KEY, secrets.token_hex(16) + "\n")
     if not (key := (out / KEY).read_bytes().strip()):
         raise Failure(f"{shown(out / KEY)} is empty; delete it to get new pseudonyms")

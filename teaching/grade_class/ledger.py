@@ -19,7 +19,7 @@ from typing import Any
 from tinykv.classroom.autograde import Graded, Solution
 from tinykv.classroom.inside import CHECKS_MACHINE
 from tinykv.console import Failure
-from tinykv.files import walked, write_atomically
+from tinykv.files import matching, present, walked, write_atomically
 from tinykv.workspace import shown
 
 FORMAT = 1
@@ -123,9 +123,9 @@ class Ledger:
         self.rules: dict[str, Any] = {}  # See rules.py.
         self.written: dict[str, str] = {}  # See hand_edits.py.
         self.collected_at: float = 0  # The last complete collection has begun at this time.
-        self.is_new = not self._file.exists()
+        self.is_new = not present(self._file)
         self._runs: dict[str, Run] = {}
-        if self.is_new and any(root.glob("files/*")):
+        if self.is_new and matching(root / "files", "*"):
             raise damaged(self._file)
         for name in ("ledger", "files", "runs"):
             (root / name).mkdir(parents=True, exist_ok=True)

@@ -16,7 +16,7 @@ from tinykv.grade import verdicts
 from tinykv.workspace import Workspace
 
 from ..handout.tree import TRACK
-from ..mutants.patches import SOLUTIONS, Patches, apply
+from ..mutants.patches import SOLUTIONS, Patches
 from . import gradebook
 from .gradebook import Row
 from .grading import Grading
@@ -90,7 +90,7 @@ def our_solutions(ours: Workspace, names: Collection[str]) -> dict[str, dict[str
             paths = {name: ours.root / name for name in other.files}
             before = {name: path.read_bytes() for name, path in paths.items() if path.is_file()}
             tree = write_files(Path(scratch, "tree"), before)
-            if complaint := apply(tree, other.patch):
+            if complaint := other.apply(tree):
                 warn(f"{other.id} is not compared, because it does not apply: {complaint}")
             else:
                 found[other.id] = files_in(tree)

@@ -26,6 +26,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from tests.lint.checks import quick_checks, run_checks
 from tinykv import packages, setup
 from tinykv.console import GREEN, RED, Failure, Step, colour, say
 from tinykv.course import OPEN, Course
@@ -34,7 +35,6 @@ from tinykv.grade import points, verdicts
 from tinykv.grade.points import Task
 from tinykv.gtest_report import Tally
 from tinykv.holes import part_of
-from tests.lint.checks import quick_checks, run_checks
 from tinykv.process import follow
 from tinykv.workspace import Workspace, shown
 

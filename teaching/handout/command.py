@@ -122,10 +122,11 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         return 0
     if not Workspace(read.folder).is_handout:
         raise Failure(f"{shown(read.folder)} is no hand-out; ./tinykv start creates one")
-    old = repository.course_of(read.folder)
+    old = courses.of(Workspace(read.folder))
     course = chosen_course(workspace, parser, read, old)
     old.check_update(course, [part.id for part in points.load(Workspace(read.folder)).parts])
-    repository.update(read.folder, tree.released_tree(workspace, course), read.repository)
+    new = tree.released_tree(workspace, course)
+    repository.update(workspace, read.folder, new, read.repository)
     return 0
 
 

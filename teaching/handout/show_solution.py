@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 
 from tinykv import holes
 from tinykv.console import BOLD, UsageError, colour, say
-from tinykv.files import is_of_product, listed
+from tinykv.files import listed
 from tinykv.flags import Parser
 from tinykv.grade import points
 from tinykv.workspace import Workspace
@@ -56,7 +56,7 @@ def text_of(workspace: Workspace, name: str) -> str:
 def functions_of_holes(workspace: Workspace) -> Iterator[tuple[str, str]]:
     """Yields the name of each hole, and its whole function below a line with its place."""
     for name in listed(workspace, [".h", ".cc"]):
-        if is_of_product(name) or name.startswith(tree.REFERENCE_ONLY):
+        if not tree.is_handed_out(name):
             continue
         text = text_of(workspace, name)
         for hole in holes.find(text)[0]:

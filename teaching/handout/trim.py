@@ -1,4 +1,4 @@
-"""Removes the later stages from a hand-out, and the links to files that it lacks.
+"""Removes later stages and unit tests from a hand-out, and the links to files that it lacks.
 
 For a release by stage, the CMake targets of the released parts and the includes of their sources
 decide which code stays.
@@ -15,13 +15,7 @@ from tinykv.course import Course
 from .leaks import with_folders
 
 # These come with the last stage.
-FOR_THE_END = (
-    ".clang-tidy",
-    "tools/tinykv/cluster/dev.py",
-    "tools/tinykv/history.py",
-    "tests/lint/",
-    "tools/tinykv/soak/",
-)
+FOR_THE_END = ("tools/tinykv/history.py", "tools/tinykv/soak/")
 LAST_STAGE = "4"
 # Stage 1 works without these targets, although others name them.
 FOR_CLUSTERS = {"ctl_cluster"}
@@ -35,6 +29,9 @@ COMMAND = re.compile(
 WORD = re.compile(r"[\w./+-]+")
 DEFINES = re.compile(r"tinykv_(?:library|program|server|test|sync_points)")
 EXTENDS = re.compile(r"add_dependencies|target_\w+|tinykv_embed|tinykv_extend")
+ON_REQUEST = "tinykv_only_on_request"
+# Only these files go with the tests that use them. A student's solution may need any other one.
+HELPER = re.compile(r"^graders/|_test_util\.h$")
 LINK = re.compile(r"\[(?P<text>[^\]]*)\]\((?!\w+:)(?P<path>[^)#\s]+)(?:#[^)\s]*)?\)")
 
 
@@ -55,6 +52,10 @@ class Command:
     def files(self) -> list[str]:
         """Returns the paths that its arguments would have if they were files."""
         return [path for word in self.words for path in (word, joined(self.folder, word))]
+
+    def sources(self) -> dict[str, str]:
+        """Returns the arguments that name sources, by their paths from the root."""
+        return {joined(self.folder, word): word for word in self.words if word.endswith(".cc")}
 
 
 def trimmed(
@@ -84,6 +85,56 @@ def trimmed(
         elif name.endswith(".md"):
             left[name] = without_links(name, text, missing)
     return left
+
+
+def with_only_tests(texts: Mapping[str, str], stays: Callable[[str], bool]) -> dict[str, str]:
+    """Returns the files without those sources of unit tests for which `stays` is false.
+
+    A test program without sources goes, too, and so do the helpers that nothing else needs.
+    """
+    left = dict(texts)
+    commands = commands_of(texts)
+    gone: set[str] = set()
+    dropped: set[str] = set()
+    for one in (one for one in commands if one.name == "tinykv_test"):
+        sources = one.sources()
+        gone |= (unwanted := {path for path in sources if not stays(path)})
+        if unwanted == sources.keys():
+            dropped.add(one.words[0])
+        else:
+            cmake = joined(one.folder, CMAKE)
+            for path in unwanted:
+                left[cmake] = without_word(left[cmake], sources[path])
+    dropped |= helpers_of(dropped, commands)
+    gone |= {path for one in commands if one.target in dropped for path in one.sources()}
+
+    def included(name: str) -> list[str]:
+        return [path for _, path in cpp_text.includes(texts.get(name, ""))]
+
+    others = [name for name in texts if name.endswith(".cc") and name not in gone]
+    gone |= set(filter(HELPER.search, closure(gone, included))) - closure(others, included)
+    return {
+        name: without_commands(name, text, dropped, ()) if name.endswith(CMAKE) else text
+        for name, text in left.items()
+        if name not in gone
+    }
+
+
+def helpers_of(tests: Collection[str], commands: Collection[Command]) -> set[str]:
+    """Returns the targets in graders/ that only these tests need."""
+    uses: dict[str, set[str]] = {}
+    for one in (one for one in commands if one.name != ON_REQUEST):
+        uses.setdefault(one.target or "", set()).update(one.words)
+    of_tests = closure(tests, lambda target: uses.get(target, ()))
+    defined = (one for one in commands if DEFINES.fullmatch(one.name))
+    helpers = {one.words[0] for one in defined if HELPER.search(f"{one.folder}/")} & of_tests
+    others = uses.keys() - helpers - set(tests)
+    return helpers - closure(others, lambda target: uses.get(target, ()))
+
+
+def without_word(cmake: str, word: str) -> str:
+    """Returns the text of a CMakeLists.txt without an argument and the spaces before it."""
+    return re.sub(rf"\s+{re.escape(word)}(?=[\s)])", "", cmake)
 
 
 def joined(folder: str, path: str) -> str:
@@ -181,15 +232,17 @@ def without_commands(name: str, text: str, targets: set[str], missing: Collectio
 
     def replaced(match: re.Match[str]) -> str:
         one = command_of(name, match)
-        reads = one.name in ("add_subdirectory", "include")
-        if one.target in targets or (reads and joined(one.folder, one.words[0]) in missing):
+        read = {"add_subdirectory": f"/{CMAKE}", "include": ""}.get(one.name)
+        is_missing = read is not None and joined(one.folder, one.words[0] + read) in missing
+        if one.target in targets or is_missing:
             return ""
-        if one.name == "tinykv_only_on_request" and targets & set(one.words):
+        if one.name == ON_REQUEST and targets & set(one.words):
             return f"{one.name}({' '.join(w for w in one.words if w not in targets)})\n"
         return match[0]
 
-    changed = COMMAND.sub(replaced, text).replace("tinykv_only_on_request()\n", "")
-    return text if changed == text else re.sub(r"\n{3,}", "\n\n", changed)
+    changed = COMMAND.sub(replaced, text).replace(f"{ON_REQUEST}()\n", "")
+    changed = re.sub(r"^ *if\(.*\)\n *endif\(\)\n", "", changed, flags=re.MULTILINE)
+    return text if changed == text else re.sub(r"\n{3,}", "\n\n", changed).rstrip() + "\n"
 
 
 def without_links(name: str, text: str, missing: Collection[str]) -> str:

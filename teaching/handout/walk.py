@@ -13,7 +13,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from tinykv import holes, timing
+from tinykv import holes
 from tinykv.console import Step
 from tinykv.course import OPEN, Course
 from tinykv.grade import points, verdicts
@@ -26,8 +26,8 @@ from . import open_classes, tree
 from .check import lay_out
 from .tree import File, Tree
 
-# The archive of a release has the students' files of a solved hand-out in the folder SOLVED.
-RELEASES, SOLVED = "tests/releases", "solved/"
+# The archive of release 1.2.0 has the students' files of a solved hand-out in the folder SOLVED.
+RELEASE, SOLVED = "tests/releases/119de00d.tar.xz", "solved/"
 REPORT = "build/grade.json"
 
 
@@ -50,14 +50,12 @@ def run(
     """
     walk = Walk(checkout, course, Workspace(checkout.build("walk")))
     lessons = [*(walk.chapters() if by_chapters else walk.parts())]
-    for archive in sorted((checkout.root / RELEASES).glob("*.tar.xz")):
-        lessons += walk.released_solution(archive)
+    lessons += walk.released_solution(checkout.root / RELEASE)
     total = Tally()
     for lesson in lessons:
         tree.write_tree(lesson.files, walk.student.root)
         with Step(f"walking through {lesson.title}") as step:
-            with timing.timed(timing.CHECK, f"the walk: {lesson.title}"):
-                total.add(graded := grade(walk.student, [*lesson.words, *flags]))
+            total.add(graded := grade(walk.student, [*lesson.words, *flags]))
             step.result(str(graded))
         if graded.failed:
             break
@@ -141,7 +139,7 @@ class Walk:
 
 
 def solution_in(archive: Path) -> dict[str, bytes]:
-    """Returns the students' files in the archive of a release. Early releases have none."""
+    """Returns the students' files in the archive of a release."""
     with tarfile.open(archive) as tar:
         files = {one.name: tar.extractfile(one) for one in tar if one.name.startswith(SOLVED)}
         return {name.removeprefix(SOLVED): file.read() for name, file in files.items() if file}

@@ -84,6 +84,9 @@ def new_patches(
             old |= essences(name, git(workspace.root, "show", f"{rev}:{name}").stdout)
             new |= essences(name, patches.read(name) or "")
     different = {id_ for id_ in new if new[id_] != old.get(id_)}
+    for id_, file in patches.solutions.items():
+        if any(name.startswith(f"{patches.name(file.parent)}/") for name in changed):
+            different.add(id_)
     return [id_ for id_ in ids if different.intersection(id_.split("+"))]
 
 

@@ -29,7 +29,7 @@ teaching/planted-bugs/pairs.txt. It applies each one to a copy of the tree in bu
 and runs the tasks or test programs that the bug names. If all of them pass, it runs the other tasks
 of the part, and then the unit tests next to the changed files. The tree without bugs must pass
 first. Correct solutions must pass: the entries "Right ID" of a file *.bugs, which are variants that
-take a freedom of a contract, and the patches in teaching/second-solutions. Ten or more bugs and variants that
+take a freedom of a contract, and the folders in teaching/second-solutions. Ten or more bugs and variants that
 change only bodies of functions share one build.
 
 Exits 0 only if all bugs are killed and all correct solutions are accepted. If only unit tests kill

@@ -15,11 +15,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from tests.lint.clang_tidy import compile_commands
 from tinykv import build, cpp_text
 from tinykv.console import Failure
 from tinykv.files import SOURCES
 from tinykv.grade.report import first_error
-from tests.lint.clang_tidy import compile_commands
 from tinykv.process import capture
 from tinykv.workspace import Workspace
 

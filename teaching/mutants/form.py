@@ -17,7 +17,7 @@ from .patches import MUTANTS, PAIRS, Mutant, Patches
 ID = re.compile(r"[A-Z]\d\d[a-z]?")
 
 # These files decide whether a solution is correct. A planted bug must not change them.
-UNTOUCHABLE = re.compile(r"graders/|tools/(?!ctl/)")
+UNTOUCHABLE = re.compile(r"graders/|tools/|tests/|teaching/")
 
 TEST_PROGRAM = re.compile(r"^\s*tinykv_test\(\s*([\w-]+)([^)]*)\)", re.MULTILINE)
 
@@ -35,7 +35,7 @@ def test_programs(workspace: Workspace) -> dict[str, list[str]]:
 
 def unit_tests(tests: Mapping[str, Sequence[str]]) -> set[str]:
     """Returns the test programs that belong neither to the graders nor to the tools above them."""
-    others = ("graders/", "tools/tinykv/soak/", "tools/product/")
+    others = ("graders/", "tools/", "tests/", "benchmarks/", "teaching/")
     return {name for name, sources in tests.items() if not sources[0].startswith(others)}
 
 
@@ -66,7 +66,7 @@ def findings(workspace: Workspace) -> list[str]:
     found = []
     for id_ in patches.files:
         name = patches.place(id_)
-        if not ID.fullmatch(id_):
+        if not ID.fullmatch(id_) and id_ not in patches.solutions:
             found.append(f"{name}: its name is not an ID like S03 or S03b")
             continue
         try:

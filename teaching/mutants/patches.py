@@ -1,6 +1,7 @@
 """Reads planted bugs and correct solutions in other styles, each as a patch with a head.
 
-They come from files of many bugs and from loose patches. teaching/planted-bugs/README.md explains both.
+They come from files of many bugs, from loose patches, and from the folders of second solutions.
+teaching/planted-bugs/README.md explains these.
 """
 
 from __future__ import annotations
@@ -17,11 +18,14 @@ from tinykv import bug_file
 from tinykv.console import Failure, UsageError, did_you_mean
 from tinykv.git import git
 from tinykv.grade import points
+from tinykv.solution import ABOUT, SECOND_SOLUTIONS
 from tinykv.text import read_text
 from tinykv.workspace import Workspace
 
+from . import second_solutions
+
 # The folders of the planted bugs and of the correct solutions.
-MUTANTS, SOLUTIONS = FOLDERS = ("teaching/planted-bugs", "teaching/second-solutions")
+MUTANTS, SOLUTIONS = FOLDERS = ("teaching/planted-bugs", SECOND_SOLUTIONS)
 PAIRS = "pairs.txt"
 
 HEAD_LINE = re.compile(r"^(Bug|Right|Tasks|Tests):(.*)$", re.MULTILINE)
@@ -40,14 +44,14 @@ class Mutant:
     patch: str
     files: tuple[str, ...]  # The files that it changes.
     is_right: bool = False
-    # If a bug of a file of bugs does not apply, this says why, and `patch` is only its head.
+    # If no diff can be made for the current tree, this says why, and `patch` is only the head.
     misfit: str = ""
     # A variant is a correct solution in a file of bugs. It takes a freedom of a contract.
     is_variant: bool = False
 
     @property
     def is_whole_solution(self) -> bool:
-        """Whether this is a loose patch that is correct. It may be large, and may earn remarks."""
+        """Whether this is correct, but no variant. It may be large, and may earn remarks."""
         return self.is_right and not self.is_variant
 
     def apply(self, root: Path, *, check: bool = False) -> str | None:
@@ -87,7 +91,9 @@ class Patches:
         own = [workspace.root / name for name in FOLDERS]
         self.folders = [folder.resolve()] if folder else own
         self.files = {file.stem: file for file in self._files_with(".patch")}  # By id.
-        self.bugs: dict[str, bug_file.Bug] = {}  # All but the loose patches.
+        self.solutions = {file.parent.name: file for file in self._files_with(f"/{ABOUT}")}
+        self.files |= self.solutions
+        self.bugs: dict[str, bug_file.Bug] = {}  # Those in files of bugs.
         for file in self._files_with(bug_file.SUFFIX):
             for bug in bug_file.parse(self.name(file), read_text(file)):
                 if bug.id in self.files:
@@ -150,6 +156,12 @@ class Patches:
         return several[0] if len(several) == 1 else combined(several)
 
     def _load_single(self, id_: str) -> Mutant:
+        if id_ in self.solutions:
+            head = read_text(self.files[id_]) + "\n"
+            try:
+                return parse(id_, head + second_solutions.diff(self._root, self.files[id_].parent))
+            except Failure as failure:
+                return replace(from_head(id_, head, ()), misfit=str(failure))
         if id_ not in self.bugs:
             return parse(id_, read_text(self.files[id_]))
         bug = self.bugs[id_]

@@ -36,6 +36,7 @@ def run(workspace: Workspace, patches: Patches, rev: str, ids: Sequence[str]) ->
     """Renews these bugs, or all of them. Returns the exit status of the command."""
     patches.check(ids)
     wanted = list(dict.fromkeys("+".join(ids).split("+") if ids else patches.files))
+    wanted = [id_ for id_ in wanted if id_ not in patches.solutions]  # These have no context.
     changed, troubles = 0, 0
     with tempfile.TemporaryDirectory(prefix="tinykv-rebase-") as folder:
         rebase = Rebase(workspace.root, rev, Path(folder))

@@ -36,7 +36,7 @@ REFERENCE = {
     "stage4-txn/cursor.h": "",
     "stage4-txn/cursor.cc": "",
     "stage4-txn/CMakeLists.txt": "tinykv_library(x\n    cursor.cc\n    helper.cc\n)\n",
-    "stage4-txn/product/locks.cc": '#include "stage4-txn/cursor.h"\n',
+    "database/locks.cc": '#include "stage4-txn/cursor.h"\n',
     "teaching/handout/files/open.toml": f"""[[class]]
         id = "4B-handlers"
         files = ["{GET}"]
@@ -87,7 +87,7 @@ class SolutionTest(ScratchTest):
     def text(self, name: str) -> str:
         return (self.copy / name).read_text()
 
-    def test_the_copy_has_the_product_and_only_the_graded_files_of_the_student(self) -> None:
+    def test_the_copy_has_the_database_and_only_the_graded_files_of_the_student(self) -> None:
         self.hand_out(LOG, GET, TOP, "stage4-txn/own/mine.cc", "stage4-txn/helper.cc")
         self.write("stage4-txn/own/get.cc~", "")
         (self.handout / LOG).write_text("int from_windows;\r\n", encoding="utf-16")
@@ -95,7 +95,7 @@ class SolutionTest(ScratchTest):
         self.assertIn("4 files, for the parts 2a, 4b, 4e\n", self.prepare())
         self.assertEqual(self.text(EDITABLE).split(), [LOG, GET, "stage4-txn/own/mine.cc", TOP])
         self.assertTrue((self.copy / LOG).read_bytes().endswith(b"\nint from_windows;\n"))
-        for name in ("stage4-txn/helper.cc", "stage4-txn/product/locks.cc"):
+        for name in ("stage4-txn/helper.cc", "database/locks.cc"):
             self.assertEqual(self.text(name), REFERENCE[name])
         self.assertEqual(tree.read_reference(self.workspace), before)
 
@@ -160,7 +160,7 @@ class SolutionTest(ScratchTest):
             self.prepare()
         self.assertEqual(caught.exception.details, "../outside.cc")
 
-    def test_the_open_level_drops_our_helpers_unless_the_product_needs_them(self) -> None:
+    def test_the_open_level_drops_our_helpers_unless_the_database_needs_them(self) -> None:
         self.hand_out(LOG, GET, TOP, level=OPEN)
         self.prepare()
         self.assertNotIn("Helper", self.text("stage4-txn/get.h"))
@@ -179,23 +179,54 @@ class SolutionTest(ScratchTest):
         self.assertEqual(self.text(EDITABLE).split()[:2], [LIST, "lsm/own/node.h"])
         self.assertIn("int mine;", self.text(LIST))
 
-    def test_patches_are_chosen_by_name_or_by_path(self) -> None:
-        self.file("course/graders/self/V1.patch", "Right: a style\n\n" + patch("lsm/a.h", "a"))
-        self.file("course/graders/self/V2.patch", patch("lsm/b.h", "b"))
-        self.prepare("V2+V1")
-        self.assertEqual(self.copy, self.workspace.root / "build/solutions/V1-V2")
-        self.assertEqual(self.text("lsm/a.h") + self.text("lsm/b.h"), "a\nb\n")
-        self.prepare("course/graders/self/V2.patch")
-        self.assertFalse((self.copy / "lsm/a.h").exists())
+    def second(self, name: str, files: dict[str, str], head: str = "") -> None:
+        for path, text in {**files, "about.txt": f"Right: a style\nTasks: 1-a\n{head}"}.items():
+            self.file(f"course/{solution.SECOND_SOLUTIONS}/{name}/{path}", text)
+
+    def test_a_second_solution_has_bodies_whole_files_and_edits(self) -> None:
+        cmake = "stage4-txn/CMakeLists.txt"
+        self.file(f"course/{cmake}", "tinykv_library(x cursor.cc get.cc helper.cc)\n")
+        edits = "File: lsm/list.h\n-int List();\n+long List();\n"
+        self.second("small", {"stage2-raftkv/2A-log.body": "  return 2;\n", "edits.txt": edits})
+        added = "stage4-txn/own/mine.cc"
+        self.second("whole", {GET: "int get;\n", added: "int mine;\n"}, "Replaces: 4B-handlers\n")
+        self.prepare("whole+small")
+        self.assertEqual(self.copy, self.workspace.root / "build/solutions/small-whole")
+        self.assertEqual(self.text(LOG), REFERENCE[LOG].replace("return 1", "return 2"))
+        self.assertEqual(self.text("lsm/list.h"), "#pragma once\nlong List();\n")
+        self.assertEqual(self.text(GET) + self.text(added), "int get;\nint mine;\n")
+        self.assertEqual(self.text(cmake), "tinykv_library(x own/mine.cc get.cc)\n")
+        self.assertNotIn("Helper", self.text("stage4-txn/get.h"))
+
+    def test_a_second_solution_that_does_not_fit_says_why(self) -> None:
+        self.second("hole", {"lsm/2A-log.body": ""})
+        self.second("edit", {"edits.txt": "File: lsm/list.h\n-int Gone();\n"})
+        self.second("exercise", {}, "Replaces: 4B-gone\n")
+        self.second("alone", {"lsm/own/a.cc": "int a;\n"})
+        errors = {
+            "hole": "no source in lsm has the hole 2A-log",
+            "edit": "edits.txt:2: lsm/list.h has no line",
+            "exercise": "has no exercise 4B-gone",
+            "alone": "changes no source in lsm",
+        }
+        for name, error in errors.items():
+            with self.assertRaisesRegex(Failure, error):
+                self.prepare(name)
+
+    def test_a_patch_is_chosen_by_its_path(self) -> None:
+        self.file("mine.patch", "Right: a style\n\n" + patch("lsm/a.h", "a"))
+        self.prepare("mine.patch")
+        self.assertEqual(self.text("lsm/a.h"), "a\n")
         self.file("clash.patch", patch(LIST, "a"))
         with self.assertRaisesRegex(Failure, "clash.patch does not apply"):
             self.prepare("clash.patch")
 
     def test_other_words_get_a_clear_error(self) -> None:
         self.hand_out()
-        self.file("course/graders/self/V05.patch")
+        self.second("lazy-raft", {})
         errors = {
-            "V5": "did you mean 'V05'",
+            "V05": "which has lazy-raft",
+            "lazy-rafts": "did you mean 'lazy-raft'",
             "": "no such folder",
             "course": "no hand-out; ./tinykv start",
             "my tinykv/lsm": "did you mean 'my tinykv'",
@@ -225,6 +256,8 @@ class SolutionTest(ScratchTest):
     def test_the_second_solutions_of_the_course_apply_together(self) -> None:
         with mock.patch.object(solution, "tree_of", return_value=Workspace(self.root / "copy")):
             self.workspace = here()
-            self.prepare("V05+V06")
+            self.prepare("open-stages-3-4+own-engine")
         self.assertTrue((self.copy / "common/client/txn/own/courier.cc").exists())
+        for name in ("database/CMakeLists.txt", "clients/ctl/main.cc", "tests/commands.py"):
+            self.assertTrue((self.copy / name).exists(), name)
         self.assertTrue(os.access(self.copy / "tinykv", os.X_OK), "a sandbox runs it")

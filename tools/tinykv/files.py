@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import fnmatch
 import os
 import stat
 from collections.abc import Iterator, Sequence
@@ -20,11 +21,6 @@ PRIVATE = 0o077
 
 # The official grading takes C++ files with these suffixes.
 SOURCES = (".h", ".hpp", ".cc", ".cpp")
-
-
-def is_of_product(name: str) -> bool:
-    """Returns whether a file is below a folder named product/. Hand-outs lack these."""
-    return "product" in name.split("/")[:-1]
 
 
 def listed(workspace: Workspace, suffixes: Sequence[str] = ()) -> list[str]:
@@ -48,6 +44,25 @@ def files_of_student(workspace: Workspace) -> list[str]:
     for folder in {(root / name).parent / "own" for name in names}:
         names |= {str(file.relative_to(root)) for file in folder.rglob("*")}
     return sorted(name for name in names if name.endswith((".h", ".cc")))
+
+
+def present(path: Path) -> bool:
+    """Returns whether something has this name. Errors: OSError if the disk cannot tell.
+
+    Path.exists(), is_file() and glob() take every error for a missing file. So use this function
+    or matching() wherever "missing" leads to deleting or overwriting something.
+    """
+    try:
+        path.lstat()
+    except (FileNotFoundError, NotADirectoryError):
+        return False
+    return True
+
+
+def matching(folder: Path, pattern: str) -> list[Path]:
+    """Returns the entries that match a pattern, or none without the folder. Errors: OSError."""
+    names = os.listdir(folder) if present(folder) else []
+    return [folder / name for name in sorted(fnmatch.filter(names, pattern))]
 
 
 def cache_folder() -> Path:

@@ -1,7 +1,8 @@
 """Handles the flag --solution, which builds the product with other code in place of the holes.
 
 A solution is named by a text: the absolute path of a hand-out or a patch, or names from
-teaching/second-solutions such as V05+V06. The empty text stands for the code of the checkout itself.
+teaching/second-solutions such as top-raft+top-txn. The empty text stands for the code of the
+checkout itself.
 
 A hand-out or a patch may be a stranger's code. A command then runs itself again in a sandbox,
 without --solution, in the copy of the checkout that has this code.
@@ -23,6 +24,7 @@ from .flags import Parser
 from .workspace import Workspace, shown
 
 SECOND_SOLUTIONS = "teaching/second-solutions"
+ABOUT = "about.txt"  # The folder of each second solution has this file.
 LAST_STAGE = 4
 
 
@@ -30,7 +32,7 @@ def add_flag(workspace: Workspace, parser: Parser) -> None:
     """Adds --solution. In a hand-out, the flag only explains where it works."""
     about = (
         "use the files of the student's hand-out in DIR, in a copy of this checkout; "
-        f"also a patch, or names from {SECOND_SOLUTIONS} such as V05+V06"
+        f"also a patch, or names from {SECOND_SOLUTIONS} such as top-raft+top-txn"
     )
     parser.add_argument(
         "--solution",
@@ -48,9 +50,9 @@ def parse(workspace: Workspace, word: str) -> str:
     if workspace.is_handout:
         raise UsageError(
             "--solution works only in a checkout of the course, because a hand-out lacks the "
-            f"product; there, add --solution {shlex.quote(str(workspace.root))} --no-sandbox"
+            f"database; there, add --solution {shlex.quote(str(workspace.root))} --no-sandbox"
         )
-    known = sorted(file.stem for file in (workspace.root / SECOND_SOLUTIONS).glob("*.patch"))
+    known = sorted(one.parent.name for one in workspace.root.glob(f"{SECOND_SOLUTIONS}/*/{ABOUT}"))
     path = Path(os.path.realpath(os.path.expanduser(word)))
     if word and (path.is_file() or Workspace(path).is_handout):
         return str(path)
@@ -63,7 +65,7 @@ def parse(workspace: Workspace, word: str) -> str:
         raise UsageError(f"--solution {shlex.quote(word)}: this folder is no hand-out; {remedy}")
     raise UsageError(
         f"--solution {shlex.quote(word)}: no such folder, patch or name in {SECOND_SOLUTIONS}"
-        f"{did_you_mean(word, known)}"
+        + (did_you_mean(word, known) or f", which has {', '.join(known)}")
     )
 
 
@@ -85,9 +87,10 @@ def described(solution: str) -> str:
 def name_of(solution: str) -> str:
     """Returns a plain name for a folder. Different solutions have different names."""
     path = Path(solution)
+    if not path.is_absolute():
+        return solution.replace("+", "-")
     name = re.sub(r"\W+", "-", path.stem, flags=re.ASCII).strip("-")[:40] or "solution"
-    digest = hashlib.sha256(os.fsencode(solution)).hexdigest()[:8]
-    return f"{name}-{digest}" if path.is_absolute() else name
+    return f"{name}-{hashlib.sha256(os.fsencode(solution)).hexdigest()[:8]}"
 
 
 def state_of(workspace: Workspace, solution: str) -> Path:

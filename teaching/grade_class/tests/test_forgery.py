@@ -299,7 +299,7 @@ class SignatureTest(unittest.TestCase):
 class SourcesTest(unittest.TestCase):
     def test_the_solutions_of_the_course_are_not_flagged(self):
         root = here().root
-        files = [one for one in root.glob("stage?-*/**/*") if "product" not in one.parts]
+        files = [*root.glob("stage?-*/**/*")]
         files += [*root.glob("teaching/second-solutions/**/*"), *root.glob("lsm/**/*")]
         sources = [one for one in files if one.suffix in (".h", ".cc")]
         self.assertGreater(len(sources), 100)

@@ -37,7 +37,7 @@ class ExamplesTest(ScratchTest):
         files = [*root.glob("docs/book/**/*.md"), *root.glob("graders/stage*/points.toml")]
         files += root.glob("graders/track-engine/points.toml") if course.tracks else []
         texts = {str(file.relative_to(root)): file.read_text() for file in files}
-        texts = {n: text for n, text in texts.items() if not n.startswith(tree.REFERENCE_ONLY)}
+        texts = {n: text for n, text in texts.items() if tree.is_handed_out(n)}
         texts["README.md"] = (root / tree.README).read_text()
         folder = f"tree-{COURSES.index(course)}"
         for name, text in {**texts, "HANDOUT": "", "course.toml": course.text()}.items():

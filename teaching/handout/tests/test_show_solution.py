@@ -8,7 +8,6 @@ from unittest import mock
 from teaching.handout import show_solution
 from tinykv import cli, cpp_text, holes
 from tinykv.console import UsageError
-from tinykv.files import is_of_product
 from tinykv.grade import points
 from tinykv.workspace import Workspace, here
 
@@ -46,7 +45,7 @@ class SolutionTest(unittest.TestCase):
             shown("2b-mach")
 
     def test_a_hand_out_has_neither_the_command_nor_its_code(self):
-        self.assertTrue(is_of_product(f"tools/{show_solution.__name__.replace('.', '/')}.py"))
+        self.assertFalse(tree.is_handed_out(f"{show_solution.__name__.replace('.', '/')}.py"))
         with mock.patch.object(Workspace, "is_handout", True):
             with self.assertRaisesRegex(UsageError, "unknown command 'solution'"):
                 shown("1-raw-get")

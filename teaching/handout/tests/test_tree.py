@@ -8,14 +8,14 @@ import re
 import subprocess
 from pathlib import Path, PurePosixPath
 
-from teaching.handout import check, command, tree
-from tests.tools.helpers import ScratchTest
-from tinykv import cli, course, cpp_text, holes
-from tinykv.console import Failure, UsageError
-from tinykv.files import is_of_product
+from teaching.handout import check, command, exercise_list, tree, trim
 from tests.lint import rules
 from tests.lint.checks import quick_checks
 from tests.lint.source import Source
+from tests.tools.helpers import ScratchTest
+from tinykv import cli, course, cpp_text, holes
+from tinykv.console import Failure, UsageError
+from tinykv.grade import points
 from tinykv.workspace import Workspace, here
 
 SOLVED = """\
@@ -35,6 +35,10 @@ int Thrice(int x) {
 }
 """
 
+PART = '[[part]]\nid = "{0}"\ntitle = "A part"\nprogram = "grade-{0}"\n'
+PART += '[[task]]\nid = "{0}-a"\npart = "{0}"\ntitle = "It works"\npoints = 1\nholes = []\n'
+PART += "limit_seconds = 1\n"
+
 REFERENCE = {
     "tinykv": "#!/bin/sh\n",
     "README.md": "# For us\n",
@@ -42,7 +46,7 @@ REFERENCE = {
     "lsm/db.cc": "int Identity(int x) { return x; }\n",
     "docs/teach/course.md": "Secrets.\n",
     "docs/book/index.md": "# The book\n",
-    "graders/stage1/points.toml": "",
+    "graders/stage1/points.toml": PART.format("1"),
     "teaching/handout/files/README.md": "# For you: [the book](docs/book/index.md)\n",
     "teaching/handout/files/classroom.yml": "repository: OWNER/REPOSITORY\nref: '" + "0" * 40 + "'\n",
     "teaching/handout/files/switched_holes.h": "#pragma once\n",
@@ -104,7 +108,7 @@ class HandoutTest(ScratchTest):
             {
                 *("HANDOUT", "README.md", "course.toml", "tinykv", "docs/book/index.md", "lsm/db.cc"),
                 *("graders/stage1/points.toml", "graders/handout-files.txt"),
-                "graders/handout-digests.txt",
+                *("EXERCISES.md", "graders/handout-digests.txt"),
                 "graders/handout-holes.json",
                 "stage1-standalone/twice.cc",
             },
@@ -187,19 +191,49 @@ class HandoutTest(ScratchTest):
             f"repository: course/db\nref: '{commit}'\n",
         )
 
-    def test_it_lacks_every_product_folder_and_keeps_its_cmake_files(self) -> None:
-        cmake = "if(TINYKV_PRODUCT)\n  add_subdirectory(product)\nendif()\n"
-        self.reference("lsm/CMakeLists.txt", cmake)
-        self.reference("database/compaction/sweep/sweep.cc", "")
-        self.reference("lsm/extras/product.cc", "")
-        self.reference("docs/tutorial.md", "")
-        self.reference("docs/engine.md", "[a](../database/compaction) [b](tutorial.md) [c](../lsm)\n")
+    def test_it_lacks_the_folders_above_the_course_and_the_links_to_them(self) -> None:
+        cmake = "if(TINYKV_HAS_DATABASE)\n  add_subdirectory(database)\nendif()\n"
+        self.reference("CMakeLists.txt", cmake)
+        lacking = [f"{folder}CMakeLists.txt" for folder in tree.ABOVE_THE_COURSE]
+        lacking += ["docs/tutorial.md", "pyproject.toml"]
+        for name in (*lacking, "clients/ctl/main.cc"):
+            self.reference(name, "")
+        self.reference("docs/limits.md", "[a](../database) [b](tutorial.md) [c](../lsm)\n")
         self.make()
-        self.assertFalse((self.target / "database/compaction").exists())
-        self.assertFalse((self.target / "docs/tutorial.md").exists())
-        self.assertTrue((self.target / "lsm/extras/product.cc").exists())
-        self.assertEqual(self.text("lsm/CMakeLists.txt"), cmake)
-        self.assertEqual(self.text("docs/engine.md"), "a b [c](../lsm)\n")
+        self.assertEqual([name for name in lacking if (self.target / name).exists()], [])
+        self.assertTrue((self.target / "clients/ctl/main.cc").exists())
+        self.assertEqual(self.text("CMakeLists.txt"), cmake)
+        self.assertEqual(self.text("docs/limits.md"), "a b [c](../lsm)\n")
+
+    def test_it_has_only_the_tests_next_to_holes_and_their_helpers(self) -> None:
+        library = "tinykv_library(one SOURCES twice.cc DEPENDS shared)\n"
+        kept = {
+            "stage1-standalone/twice_test.cc": '#include "lsm/both_test_util.h"\n',
+            **dict.fromkeys(("lsm/both_test_util.h", "lsm/for_students.h", "graders/shared.cc"), ""),
+        }
+        includes = ("lsm/both_test_util.h", "lsm/db_test_util.h", "lsm/for_students.h")
+        gone = {
+            "lsm/db_test.cc": "".join(f'#include "{name}"\n' for name in includes),
+            "graders/toy.cc": '#include "graders/toy.h"\n',
+            **dict.fromkeys(("lsm/db_test_util.h", "graders/toy.h"), ""),
+            "stage1-standalone/extras/more_test.cc": "",
+        }
+        shared = "tinykv_library(shared SOURCES shared.cc)\n"
+        lists = {
+            "stage1-standalone": f"{library}tinykv_test(a SOURCES extras/more_test.cc twice_test.cc)",
+            "lsm": "# It needs a toy.\ntinykv_test(b SOURCES db_test.cc DEPENDS toy shared)",
+            "graders": f"{shared}tinykv_library(toy SOURCES toy.cc)",
+        }
+        for name, text in (kept | gone).items():
+            self.reference(name, text)
+        for folder, text in lists.items():
+            self.reference(f"{folder}/CMakeLists.txt", f"{text}\n")
+        self.make()
+        self.assertEqual([name for name in kept | gone if (self.target / name).exists()], [*kept])
+        self.assertEqual(
+            [self.text(f"{folder}/CMakeLists.txt") for folder in lists],
+            [f"{library}tinykv_test(a SOURCES twice_test.cc)\n", "\n", shared],
+        )
 
     def test_a_release_is_named_by_its_full_commit(self) -> None:
         for release in ("course/db", "course/db@v1", "course/db@0123abc", "db@" + "1" * 40):
@@ -230,7 +264,7 @@ class CommandTest(ScratchTest):
         self.assertIn("handout", self.help())
         self.file("HANDOUT")
         self.assertNotIn("handout", self.help())
-        self.assertNotIn("Teach", self.help())
+        self.assertNotIn("lint", self.help())
         for name in ("handout", "mutants"):
             with self.assertRaisesRegex(UsageError, f"unknown command '{name}'"):
                 cli.dispatch(self.workspace, [name, "x"])
@@ -249,11 +283,9 @@ class ThisCourseTest(ScratchTest):
 
     def test_no_source_includes_a_file_that_its_hand_out_lacks(self) -> None:
         reference = tree.read_reference(here())
-        # Only code that is switched off in a hand-out may include the files of the product.
-        headers = {name for name in reference if not is_of_product(name)}
         for one in (one for courses in check.LEVELS.values() for one in courses):
             texts = tree.texts_of(tree.plain_tree(reference, "", one))
-            lacking = headers - {name.removeprefix(tree.TRACK) for name in texts}
+            lacking = reference.keys() - {name.removeprefix(tree.TRACK) for name in texts}
             found = [
                 f"{name} includes {path}"
                 for name, text in texts.items()
@@ -262,6 +294,34 @@ class ThisCourseTest(ScratchTest):
                 if path in lacking
             ]
             self.assertEqual(found, [], one)
+            self.assert_cmake_finds_its_files(texts)
+
+    def assert_cmake_finds_its_files(self, texts: dict[str, str]) -> None:
+        paths = {*texts, *(name.removeprefix(tree.TRACK) for name in texts)}
+        for one in trim.commands_of(texts):
+            if one.target and one.name != "tinykv_sync_points":
+                self.assertLessEqual(one.sources().keys(), paths, one.target)
+            if one.name == "add_subdirectory" and one.folder and one.words[0] != "variable":
+                cmake = trim.joined(one.folder, f"{one.words[0]}/{trim.CMAKE}")
+                self.assertTrue(cmake in texts or "track-engine" in cmake, cmake)
+
+    def test_the_list_of_exercises_has_each_file_and_task_in_the_order_of_the_book(self) -> None:
+        reference = tree.read_reference(here())
+        whole = course.Course(course.OPEN, tracks=("engine",))
+        for one in (course.Course(through="2a", solved=("1",)), whole, course.Course()):
+            made = tree.student_tree(reference, "", one)
+            page = made[exercise_list.PAGE].content.decode()
+            rows = [line[2:-2].split(" | ") for line in page.splitlines() if line[:3] == "| ["]
+            files = [re.findall(r"\((.*)\)", row[0])[0] for row in rows]
+            self.assertCountEqual(files, tree.parts_of(made))
+            for name, (_, holes_there, header, chapter, _) in zip(files, rows, strict=True):
+                self.assertTrue(holes_there and chapter and (header or name.endswith(".h")), name)
+            self.assertLessEqual(set(re.findall(r"\]\((.*?)\)", page)), made.keys())
+            for task in points.load(here()).tasks:
+                is_there = one.is_graded(task.part) and bool(task.part[0] != "e" or one.tracks)
+                self.assertEqual(page.count(f"`{task.id}`") > 0, is_there, task.id)
+        raft = [Path(name).stem for name in files if name.startswith("stage2-raftkv/raft/")]
+        self.assertEqual(raft[:3], ["raft_log", "raft_core_ready", "raft_core_election"])
 
     def test_the_names_of_the_owners_make_no_file_too_long(self) -> None:
         longest = "int line;\n" * rules.FILE_LINES_MAX
@@ -276,8 +336,8 @@ class ThisCourseTest(ScratchTest):
             command.write(here(), made, "course/db@" + "1" * 40, level)
         for name in ("README.md", "AGENTS.md", "graders/classroom/assemble.py", "LICENSE"):
             self.assertTrue((made / name).is_file(), name)
-        for name in tree.REFERENCE_ONLY:
-            self.assertFalse((made / name).exists() and name != "README.md", name)
+        for name in (*tree.ABOVE_THE_COURSE, *tree.FOR_INSTRUCTORS, "pyproject.toml"):
+            self.assertFalse((made / name).exists(), name)
         said = subprocess.run([made / "tinykv"], capture_output=True, text=True, check=True).stdout
         self.assertIn("grade", said)
         self.assertNotIn("handout", said)
@@ -301,8 +361,7 @@ class ThisCourseTest(ScratchTest):
 
     def assert_no_page_is_about_missing_commands(self, made: Path, help_text: str) -> None:
         """Reads the examples. The book may also say what to run in a checkout of the course."""
-        names = [name for group in cli.COMMANDS.values() for name in group]
-        tools = [name for name in names if f"\n  {name} " not in help_text]
+        tools = [name for name in cli.commands(here()) if f"\n  {name} " not in help_text]
         source = (here().root / "database/ctl/operator_arguments.cc").read_text()
         ctl = re.findall(r'(?:\(app, |add_subcommand\()"([\w-]+)"', source)
         ctl.remove("scheduler")  # This one is `recover scheduler`.

@@ -15,13 +15,10 @@ from tinykv import cli, course
 from tinykv.console import Failure
 from tinykv.workspace import Workspace, here
 
-from .test_tree import REFERENCE, SOLVED
+from .test_tree import PART, REFERENCE, SOLVED
 
 FIRST, SECOND = "stage1-standalone/twice.cc", "stage2-raftkv/twice.cc"
 HOLE = '  // HOLE 1-twice: add it to itself\n  YourCodeHere("1-twice");\n'
-PART = '[[part]]\nid = "{0}"\ntitle = "A part"\nprogram = "grade-{0}"\n'
-PART += '[[task]]\nid = "{0}-a"\npart = "{0}"\ntitle = "It works"\npoints = 1\nholes = []\n'
-PART += "limit_seconds = 1\n"
 
 
 class HandoutTest(ScratchTest):
@@ -168,6 +165,21 @@ class UpdateTest(HandoutTest):
         self.assertEqual((root / "notes.txt").read_text(), "mine")
         self.assertTrue((root / SECOND).exists())
 
+    def test_files_that_went_away_leave_a_tree_that_was_committed_by_hand(self):
+        script, root = "tools/tinykv/old.py", self.root / "alone"
+        for name in (script, "CONTRIBUTING.md"):
+            self.file(f"reference/{name}", "ours")
+        for words in (["init", "-q"], ["add", "-A"], ["commit", "-qm", "A release"]):
+            git(self.reference, *words)
+        self.run_in(self.reference, "handout", root)
+        self.file("alone/CONTRIBUTING.md", "mine")
+        self.file("alone/tools/mine.py", "mine")
+        (self.reference / script).unlink()
+        self.run_in(self.reference, "handout", "--update", root)
+        self.assertFalse((root / script).exists())
+        for name in ("CONTRIBUTING.md", "tools/mine.py"):
+            self.assertEqual((root / name).read_text(), "mine")
+
     def test_released_exercises_are_never_taken_back(self):
         self.release("--through=2", "--solved=1")
         for flags, message in (
@@ -190,7 +202,7 @@ class UpdateTest(HandoutTest):
             (["--solved=2a", "--solved=1"], ("1", "2a")),
         ):
             self.release(*flags)
-            self.assertEqual(repository.course_of(self.handout).solved, solved)
+            self.assertEqual(course.of(Workspace(self.handout)).solved, solved)
 
     def test_a_replaced_workflow_and_a_file_in_utf_16_survive(self):
         root = self.student("clone")
@@ -257,14 +269,6 @@ class GradedPartsTest(HandoutTest):
         self.run_in(student, "update", self.handout)
         self.assert_parts("", student)
 
-    def test_so_does_a_class_that_renews_its_only_workflow(self):
-        self.start_as_an_earlier_version()
-        git(self.handout, "rm", "-q", tree.PIN)  # Version 1.0.0 has no such file.
-        git(self.handout, "commit", "-qa", "--amend", "--no-edit")
-        git(self.handout, "rm", "-q", tree.WORKFLOW, ".gitlab-ci.yml")
-        self.release("--repository=a/b")
-        self.assertEqual(self.settings_on_github().splitlines()[1], "PARTS=")
-
 
 class ProtectedFolderTest(HandoutTest):
     """A course may forbid pushes with a commit that changes .github/."""
@@ -317,7 +321,7 @@ class ProtectedFolderTest(HandoutTest):
         self.assertTrue((root / SECOND).exists())
 
     def test_a_workflow_with_its_own_pin_stays_until_it_is_renewed(self):
-        git(self.handout, "rm", "-q", tree.PIN)  # Version 1.0.0 has written such a hand-out.
+        git(self.handout, "rm", "-q", tree.PIN)  # --release writes such a hand-out.
         self.change(self.handout / tree.WORKFLOW, 'COMMIT: ""', f'COMMIT: "{"1" * 40}"')
         git(self.handout, "commit", "-qa", "--amend", "--no-edit")
         since = self.head(self.handout)

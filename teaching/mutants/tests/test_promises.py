@@ -25,7 +25,7 @@ class PromisesTest(MutantsTest):
         self.file("graders/sums_task.cc", "Result CheckSum(int x) {\n  return {};\n}\n")
         self.mutant("S01", "Tasks: 1-twice", TWICE)
         self.mutant("S02", "Tasks: 1-twice", TWICE.replace("sums.cc", "other.cc"))
-        self.file("teaching/second-solutions/V01.patch", f"Right: a product\nTasks: 1-twice\n\n{TWICE}")
+        self.file("teaching/planted-bugs/V01.patch", f"Right: a product\nTasks: 1-twice\n\n{TWICE}")
         self.file(TABLE, table)
         return promises.findings(self.workspace)
 

@@ -49,7 +49,7 @@ OURS = "the course's solution, because no suitable bug could be planted in your 
 class Planted:
     """A function with a bug, and how a task has failed. `right` is the function without the bug.
 
-    `others` has the contracts of other functions. Older releases do not provide them.
+    `others` has the contracts of other functions.
     """
 
     file: str

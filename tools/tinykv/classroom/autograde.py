@@ -197,8 +197,6 @@ def solution_of(
     if answer.returncode != 0:
         raise MachineFault(f"{shown(release.root / ASSEMBLE)} has failed: {answer.stderr.strip()}")
     lines = [line.removeprefix("assemble: ") for line in answer.stdout.splitlines()]
-    # Older releases take each file that is not in `tree` for a changed one.
-    lines = [one for one in lines if not one.endswith(DIFFERS) or one.removesuffix(DIFFERS) in own]
     names = sorted(line.removesuffix(TAKEN) for line in lines if line.endswith(TAKEN))
     taken = {name: (whole / name).read_bytes() for name in names}
     taken = {name: content for name, content in taken.items() if is_new(release, name, content)}
@@ -267,19 +265,16 @@ def grade(
 
     With `shares_time`, the tasks end early enough for a report within the limits.
     """
-    # Releases whose ./tinykv knows no stages need the names of the parts.
     names = dict.fromkeys(task.part for task in points.load(kit.release).chosen(parts, ()))
-    words = ["tools/main.py", "grade", *names, "--seed-base", str(seed_base), "--json", "-"]
-    secret = secrets.token_bytes(32) if (kit.release.root / inside.FILE).exists() else b""
-    if secret:
-        seconds = max(limits.seconds - REPORT_SECONDS, 1) if shares_time else 0
-        words = ["-c", inside.PROGRAM, str(seconds), str(seed_base), *names]
+    secret = secrets.token_bytes(32)
+    seconds = max(limits.seconds - REPORT_SECONDS, 1) if shares_time else 0
+    words = ["-c", inside.PROGRAM, str(seconds), str(seed_base), *names]
     run = sandbox.run_in_place if in_place else sandbox.run
     ran = run(kit, solution.files, words, limits, stop or threading.Event(), secret)
-    report = inside.verified(ran.stdout, secret) if secret else ran.stdout
+    report = inside.verified(ran.stdout, secret)
     trouble = ran.trouble or (UNSIGNED if report is None and ran.stdout else "")
     if not trouble and entries_of(report or b"") is None:
-        cause = inside.cause_in(report) if secret and report else ""
+        cause = inside.cause_in(report) if report else ""
         trouble = f"{OF_MACHINE}: {cause}" if cause else NO_REPORT
     return Graded(
         "" if trouble or not report else report.decode(errors="replace"),

@@ -47,12 +47,15 @@ class Fault:
 
 
 def listed(release: Workspace, secret: str = "") -> list[Fault]:
-    """Returns the faults of a release. Older ones have none. Errors: Failure."""
+    """Returns the faults of a release. Errors: Failure."""
     try:
         table = tomllib.loads(read_text(release.root / TABLE))
         found = [Fault(**fields) for fields in table.get("fault", [])]
     except FileNotFoundError:
-        return []
+        raise Failure(
+            f"the hand-out lacks {TABLE}. If it is older than version 1.2.0, run "
+            "./tinykv handout --update on it with that version first"
+        ) from None
     except (ValueError, TypeError) as error:
         raise Failure(f"{TABLE}: {error}") from error
     names = (hashlib.sha256(f"{secret} {one.function}".encode()).hexdigest() for one in found)

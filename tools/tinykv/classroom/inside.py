@@ -22,8 +22,6 @@ from ..workspace import here
 from .faults import Probe
 from .in_time import grade_in_time
 
-# Older releases lack this file. Their reports have no signature.
-FILE = "tools/tinykv/classroom/inside.py"
 PROGRAM = "import sys; sys.path[0] = 'tools'; from tinykv.classroom.inside import main; main()"
 
 PR_SET_DUMPABLE = 4

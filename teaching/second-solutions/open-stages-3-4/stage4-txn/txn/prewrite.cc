@@ -1,0 +1,1 @@
+// This solution has its Prewrite() in commands.cc.
