@@ -16,6 +16,14 @@ absl::Status WriteWholeFile(FileSystem& file_system, const std::string& path,
 
 }  // namespace
 
+absl::StatusOr<bool> PathExists(FileSystem& file_system, const std::string& path) {
+  if (!file_system.Exists(path)) return false;
+  // A folder has no size on a disk in memory.
+  const absl::Status status = file_system.FileSize(path).status();
+  if (status.ok() || file_system.List(path).ok()) return true;
+  return status;
+}
+
 absl::StatusOr<std::string> ReadFile(FileSystem& file_system, const std::string& path) {
   TKV_ASSIGN_OR_RETURN(const auto file, file_system.Open(path));
   TKV_ASSIGN_OR_RETURN(const uint64_t size, file->Size());

@@ -108,6 +108,9 @@ class FileSystem {
   virtual absl::StatusOr<std::vector<std::string>> List(const std::string& path) = 0;
 
   virtual absl::StatusOr<uint64_t> FileSize(const std::string& path) = 0;
+  // Returns false only if it is certain that nothing has this name. If the disk cannot tell, it
+  // returns true, and the next operation on `path` reports the error. If no such operation follows,
+  // call PathExists() instead.
   virtual bool Exists(const std::string& path) = 0;
 
   // Locks `path` and creates the file if necessary. Errors: kUnavailable if it is already locked.
@@ -120,6 +123,9 @@ FileSystem& PosixFileSystem();
 // Returns the free space on the disk of `directory`, without the part that is reserved for the
 // administrator. Errors: same as FileSystem.
 absl::StatusOr<uint64_t> FreeBytes(const std::string& directory);
+
+// Returns whether there is a file or a folder at `path`, or an error if the disk cannot tell.
+absl::StatusOr<bool> PathExists(FileSystem& file_system, const std::string& path);
 
 // Returns the whole content of a file.
 absl::StatusOr<std::string> ReadFile(FileSystem& file_system, const std::string& path);

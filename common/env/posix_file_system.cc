@@ -297,7 +297,12 @@ class RealFileSystem final : public FileSystem {
     return static_cast<uint64_t>(info.st_size);
   }
 
-  bool Exists(const std::string& path) override { return ::access(path.c_str(), F_OK) == 0; }
+  // A broken symbolic link exists, too: its target may be on a disk that is not mounted.
+  bool Exists(const std::string& path) override {
+    struct stat info;
+    if (::lstat(path.c_str(), &info) == 0) return true;
+    return errno != ENOENT && errno != ENOTDIR && errno != ENAMETOOLONG;
+  }
 
   absl::StatusOr<std::unique_ptr<FileLock>> Lock(const std::string& path) override {
     TKV_ASSIGN_OR_RETURN(Descriptor file, OpenDescriptor(path, O_RDWR | O_CREAT));

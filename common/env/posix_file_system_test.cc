@@ -115,6 +115,20 @@ TEST_F(PosixFileSystemTest, RemovesATreeButNotWhatItsLinksReferTo) {
   EXPECT_EQ(*ReadFile(fs_, Path("other/f")), "content");
 }
 
+TEST_F(PosixFileSystemTest, DoesNotTakeAnErrorForAMissingFile) {
+  ASSERT_TRUE(WriteFileAtomically(fs_, Path("file"), "").ok());
+  ASSERT_EQ(symlink("loop", Path("loop").c_str()), 0);
+  ASSERT_EQ(symlink("unmounted", Path("broken").c_str()), 0);
+  for (const char* unknown : {"loop/file", "broken"}) {
+    EXPECT_TRUE(fs_.Exists(Path(unknown))) << unknown;
+    EXPECT_FALSE(PathExists(fs_, Path(unknown)).ok()) << unknown;
+  }
+  for (const char* missing : {"none", "none/file", "file/file"}) {
+    EXPECT_FALSE(PathExists(fs_, Path(missing)).value()) << missing;
+  }
+  for (const char* there : {"file", "."}) EXPECT_TRUE(PathExists(fs_, Path(there)).value());
+}
+
 class RemovalOfALargeFile : public PosixFileSystemTest {
  protected:
   static constexpr uint64_t kBytes = (3 << 20) + 7;

@@ -51,9 +51,8 @@ absl::Status DBImpl::Checkpoint(const std::string& directory) {
     return InvalidArgument("a checkpoint needs the name of a folder, not ", Quote(directory));
   }
   FileSystem& file_system = context_->file_system();
-  if (file_system.Exists(directory)) {
-    return absl::AlreadyExistsError(Concat(directory, ": already exists"));
-  }
+  TKV_ASSIGN_OR_RETURN(const bool exists, PathExists(file_system, directory));
+  if (exists) return absl::AlreadyExistsError(Concat(directory, ": already exists"));
   TKV_RETURN_IF_ERROR(Flush());
   ManifestState state;
   std::shared_ptr<const ReadState> pinned;  // prevents the tables from being removed

@@ -193,7 +193,8 @@ absl::Status Backups::Open() {
 absl::StatusOr<Backup> Backups::Make(const std::string& name) {
   TKV_RETURN_IF_ERROR(CheckBackupName(name));
   const std::string directory = JoinPath(directory_, name);
-  if (file_system_.Exists(directory)) {
+  TKV_ASSIGN_OR_RETURN(const bool exists, PathExists(file_system_, directory));
+  if (exists) {
     return absl::AlreadyExistsError(Concat("there is a backup ", Quote(name), " already, in ",
                                            directory, "; choose another name, or remove it"));
   }
