@@ -145,6 +145,9 @@ TEST_F(ClusterClient, SaysWhetherAFailedWriteMayBeDone) {
   const std::string dead = stores_[1]->address();
   stores_[1].reset();
   EXPECT_FALSE(MayHaveBeenWritten(Open(dead)->Put("k", "v")));
+  // The text of an error may quote a key, so it decides nothing.
+  EXPECT_FALSE(MayHaveBeenWritten(InvalidArgument("the key", kUnknownWriteText)));
+  EXPECT_TRUE(MayHaveBeenWritten(WithMessage(WriteUnknown(Unavailable("lost")), "other words")));
   // The retry of a swap may find the value of the first attempt.
   const absl::StatusOr<kvextpb::RawCASResponse> not_swapped = kvextpb::RawCASResponse();
   EXPECT_TRUE(MayHaveBeenWritten(AfterOpenAttempt(not_swapped).status()));

@@ -23,7 +23,7 @@
 //   kUnimplemented       the stage of this store does not support the call
 //   kUnknown             the store rejected the request; the message says why
 // A write that has failed may have been applied, or may be until its deadline. This is so if
-// MayHaveBeenWritten() in raw_status.h returns true, and the message then says it.
+// MayHaveBeenWritten() in refusal.h returns true, and the message then says it.
 //
 // See raw_scanner.h for ranges of any length, and raw_loader.h for many writes.
 //

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "common/base/key_codec.h"
 #include "common/base/status.h"
 #include "common/client/aim.h"
 #include "common/client/refusal.h"

@@ -22,17 +22,6 @@ absl::Status RawStatusOf(const absl::StatusOr<Response>& response) {
   return RefusalStatus(refusal, response->error());
 }
 
-// Returns whether a raw write that has failed with `status` may have been applied, or may still be.
-inline bool MayHaveBeenWritten(const absl::Status& status) {
-  return MessageOf(status).ends_with(kUnknownWriteText);
-}
-
-// Returns `error` with the remark that the result of the write is unknown.
-inline absl::Status WriteUnknown(const absl::Status& error) {
-  if (MayHaveBeenWritten(error)) return error;
-  return WithMessage(error, Concat(MessageOf(error), kUnknownWriteText));
-}
-
 // Does the same as RawStatusOf(), but for a write. After a timeout, the result is unknown.
 template <typename Response>
 absl::Status RawWriteStatusOf(const absl::StatusOr<Response>& response) {

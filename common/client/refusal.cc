@@ -4,11 +4,13 @@
 
 #include "absl/strings/cord.h"
 #include "common/base/status.h"
+#include "common/storage/unknown_result.h"
 
 namespace tinykv {
 namespace {
 
 constexpr char kRefusalKind[] = "type.tinykv/refusal";
+constexpr char kWriteUnknown[] = "type.tinykv/write-unknown";
 
 }  // namespace
 
@@ -26,6 +28,22 @@ kvrpcpb::Refusal RefusalKind(const absl::Status& status) {
     kvrpcpb::Refusal_Parse(std::string(*name), &refusal);
   }
   return refusal;
+}
+
+bool MayBeTooLarge(const absl::Status& status) {
+  return absl::IsResourceExhausted(status) || RefusalKind(status) == kvrpcpb::OutOfResources;
+}
+
+absl::Status WriteUnknown(const absl::Status& error) {
+  std::string text(MessageOf(error));
+  if (!text.ends_with(kUnknownWriteText)) text += kUnknownWriteText;  // A store may have said it.
+  absl::Status marked = WithMessage(error, text);
+  marked.SetPayload(kWriteUnknown, absl::Cord("1"));
+  return marked;
+}
+
+bool MayHaveBeenWritten(const absl::Status& status) {
+  return status.GetPayload(kWriteUnknown).has_value();
 }
 
 }  // namespace tinykv

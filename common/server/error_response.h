@@ -10,8 +10,8 @@
 #include <type_traits>
 
 #include "absl/status/status.h"
+#include "absl/strings/cord.h"
 #include "common/base/status.h"
-#include "common/storage/raw_records.h"
 #include "common/storage/region_error.h"
 #include "common/storage/unknown_result.h"
 #include "proto/kvrpcpb.pb.h"
@@ -37,11 +37,13 @@ template <typename Response>
 concept HasPairErrors =
     requires(Response response) { response.add_pairs()->mutable_error()->set_abort(""); };
 
+inline constexpr char kEncodedBounds[] = "type.tinykv/encoded-bounds";
+
 inline kvrpcpb::Refusal RefusalFor(const absl::Status& error) {
   if (absl::IsInvalidArgument(error)) return kvrpcpb::BadRequest;
   if (absl::IsResourceExhausted(error)) return kvrpcpb::OutOfResources;
   if (MayTakeEffect(error)) return kvrpcpb::StoreFailure;
-  return MessageOf(error) == kEncodedBoundsText ? kvrpcpb::EncodedBounds : kvrpcpb::WrongState;
+  return error.GetPayload(kEncodedBounds) ? kvrpcpb::EncodedBounds : kvrpcpb::WrongState;
 }
 
 // Sets the refusal, unless `message` is one of TiKV's, and returns `message`.
@@ -69,6 +71,13 @@ void SetErrorText(Response& response, const std::string& text,
 }
 
 }  // namespace internal
+
+// Returns the error that refuses a request in the mode RawPlainBounds (kvrpcpb.proto).
+inline absl::Status EncodedBoundsError() {
+  absl::Status error = FailedPrecondition("the regions have encoded bounds");
+  error.SetPayload(internal::kEncodedBounds, absl::Cord("1"));
+  return error;
+}
 
 // Clears `response` and stores `error` in it. A region error becomes region_error. Any other error
 // goes into the field that this type of response has for errors. REQUIRES: !error.ok().

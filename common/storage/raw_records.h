@@ -19,9 +19,6 @@ namespace tinykv {
 // A scan of the stored records with this name as its column family returns only the raw records.
 inline constexpr char kRawRecordsName[] = "raw";
 
-// Stores refuse requests in the mode RawPlainBounds with this text (kvrpcpb.proto).
-inline constexpr std::string_view kEncodedBoundsText = "the regions have encoded bounds";
-
 struct RawKey {
   ColumnFamily column_family = ColumnFamily::kDefault;
   std::string key = {};

@@ -11,7 +11,6 @@
 #include "common/base/mutex.h"
 #include "common/base/status.h"
 #include "common/client/txn/transaction.h"
-#include "database/client/async_commit.h"
 #include "database/client/range_calls.h"
 
 namespace tinykv {
@@ -46,13 +45,6 @@ class SerializableCommit final : public TimedCommit {
 
   asio::awaitable<absl::StatusOr<uint64_t>> Conclude(absl::StatusOr<uint64_t> result) override {
     if (failure_.ok()) co_return result;
-    // An older store does not report that an unanswered request has committed the keys in one
-    // phase.
-    if (std::string primary = OfferedPrimary(); !primary.empty()) {
-      TKV_CO_ASSIGN_OR_RETURN(const uint64_t commit,
-                              co_await EndOwnAtPrimary(services(), std::move(primary), start()));
-      if (commit != 0) co_return commit;
-    }
     co_return failure_;
   }
 
@@ -78,16 +70,9 @@ class SerializableCommit final : public TimedCommit {
         range.set_start_key(first);
         range.set_end_key(end);
       }
-      MutexLock lock(mutex_);
-      offered_primary_ = request.primary_lock();
     }
     request.clear_key_count();
     request.clear_min_commit_ts();
-  }
-
-  std::string OfferedPrimary() {
-    MutexLock lock(mutex_);
-    return offered_primary_;
   }
 
   asio::awaitable<absl::StatusOr<TxnResponse>> CheckAndCommit(KeySpan keys,
@@ -112,8 +97,6 @@ class SerializableCommit final : public TimedCommit {
   const RangeSet reads_;
   std::atomic<uint64_t> checked_until_ = 0;
   absl::Status failure_;  // Only the commit of the primary key sets it.
-  Mutex mutex_;
-  std::string offered_primary_ ABSL_GUARDED_BY(mutex_);  // empty without a one-phase request
 };
 
 }  // namespace

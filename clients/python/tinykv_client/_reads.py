@@ -1,10 +1,8 @@
 """Reads keys and ranges at a timestamp."""
 
 import sys
-import time
 from collections import deque
 from collections.abc import Iterable
-from datetime import datetime, timedelta
 from typing import Protocol
 
 from . import _messages as pb
@@ -15,24 +13,19 @@ from ._errors import Refusal, RefusedError
 from ._job import Job
 from ._keys import Data, KeyDict, Pair, Range, as_key, decode, encode, just_before
 from ._locks import locks_in
+from ._moments import timestamp_at
 from ._regions import Route
-from ._runtime import LOGICAL_BITS, Runtime
-from ._tuples import EPOCH
+from ._runtime import Runtime
 
-Moment = int | datetime | timedelta
 Write = tuple[bytes, bytes | None]  # A value of None deletes the key.
 
 _FIRST_PAGE_PAIRS = 64
 _PAGE_PAIRS_MAX = 4096
 _PAGE_BYTES = 2 << 20
-# After these refusals, a smaller response may succeed.
-_MAYBE_TOO_LARGE = (Refusal.OUT_OF_RESOURCES, Refusal.UNKNOWN)
 
 # A read at this timestamp finds the newest version, or the lock of a commit that has begun. A read
 # at the largest one would pass a primary lock, and could then miss what an older snapshot sees.
 _NEWEST = 2**64 - 2
-# These are in seconds, milliseconds or microseconds. As timestamps, they would be in 1970.
-_UNIX_TIMES = range(10**9, 2**52)
 
 
 class PagesOf[T](Protocol):
@@ -43,32 +36,6 @@ class PagesOf[T](Protocol):
 
 
 Pages = PagesOf[Pair]
-
-
-def time_of(timestamp: int) -> datetime:
-    return EPOCH + timedelta(milliseconds=timestamp >> LOGICAL_BITS)
-
-
-async def timestamp_at(cluster: Cluster, runtime: Runtime, at: Moment | None) -> int:
-    """Returns the timestamp of a moment that is not in the future. None means now."""
-    if isinstance(at, bool) or not isinstance(at, Moment | None):
-        raise TypeError(f"expected a timestamp, a datetime or a timedelta, not {at!r}")
-    now = await cluster.scheduler.timestamp(cluster.job(runtime))
-    if at is None:
-        return now
-    if isinstance(at, timedelta):
-        timestamp = now - (at // timedelta(milliseconds=1) << LOGICAL_BITS)
-    elif isinstance(at, datetime):
-        timestamp = (int(at.timestamp() * 1000) + 1 << LOGICAL_BITS) - 1
-        if at.timestamp() <= time.time():
-            timestamp = min(timestamp, now)  # The scheduler's clock may be behind ours.
-    elif at in _UNIX_TIMES:
-        raise ValueError(f"{at} looks like a Unix time, which is no timestamp; pass a datetime")
-    else:
-        timestamp = at
-    if not 0 <= timestamp <= now:
-        raise ValueError(f"{at!r} is in the future or before 1970; the timestamp is now {now}")
-    return timestamp
 
 
 async def get_newest(cluster: Cluster, runtime: Runtime, key: Data) -> bytes | None:
@@ -116,7 +83,7 @@ class Reader:
             try:
                 await self._read_batch(job, batch, found)
             except RefusedError as error:
-                if len(batch) == 1 or error.code not in _MAYBE_TOO_LARGE:
+                if len(batch) == 1 or error.code != Refusal.OUT_OF_RESOURCES:
                     raise
                 await read(job, batch[: len(batch) // 2])
                 await read(job, batch[len(batch) // 2 :])
@@ -249,7 +216,7 @@ class Cursor:
             try:
                 page, locks = _pairs_and_locks(response.pairs)
             except RefusedError as error:
-                if request.limit == 1 or error.code not in _MAYBE_TOO_LARGE:
+                if request.limit == 1 or error.code != Refusal.OUT_OF_RESOURCES:
                     raise
                 request.limit = sizes.pairs = max(request.limit // 8, 1)
                 continue

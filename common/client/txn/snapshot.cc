@@ -7,6 +7,7 @@
 #include "common/base/coding.h"
 #include "common/base/limit.h"
 #include "common/base/status.h"
+#include "common/client/refusal.h"
 #include "common/client/txn/lock_quota.h"
 #include "common/client/txn/services.h"
 #include "common/client/txn/timed_operation.h"
@@ -213,8 +214,7 @@ asio::awaitable<absl::StatusOr<kvrpcpb::ScanResponse>> Snapshot::ReadPage(
                                                      schedule, *request.mutable_context()));
       }
     }
-    // The page may be too large for a message or for the store. Older stores do not say this.
-    if ((absl::IsResourceExhausted(result) || absl::IsUnknown(result)) && pairs_max > 1) {
+    if (MayBeTooLarge(result) && pairs_max > 1) {
       pairs_max /= 2;
       request.set_limit(pairs_max);
       continue;

@@ -33,7 +33,6 @@ namespace blocking {
 class Snapshot;
 }  // namespace blocking
 
-class EarlyStart;
 class RecordedReads;
 struct Services;
 
@@ -84,8 +83,6 @@ class Snapshot {
   // Returns null unless the snapshot belongs to a serializable transaction.
   RecordedReads* reads() const { return reads_.get(); }
   void set_reads(std::shared_ptr<RecordedReads> reads) { reads_ = std::move(reads); }
-  // Returns null. This method remains from version 1.0.0.
-  EarlyStart* early_start() const { return nullptr; }
   // Returns the timestamp that names the transaction in the stores.
   uint64_t start_timestamp() const { return timestamp_; }
   // Removes the keys that the transaction has written, and returns those of them that exist.

@@ -93,13 +93,13 @@ asio::awaitable<absl::Status> TimestampClient::Serve(std::vector<Caller> callers
   while (!callers.empty()) {
     // If the first deadline ends the request, the other callers try again.
     const Duration until = std::ranges::min_element(callers, {}, &Caller::until)->until;
-    const auto highest = co_await Ask(static_cast<uint32_t>(callers.size()) * stride_, until);
+    const auto highest = co_await Ask(static_cast<uint32_t>(callers.size()), until);
     // The last caller may destroy this object as soon as it has its answer. So look for others now.
     std::vector<Caller> next = TakeWaiting();
     const Burst burst;
     for (size_t i = 0; i < callers.size(); ++i) {
       if (highest.ok()) {
-        callers[i].done(*highest - ((callers.size() - i) * stride_ - 1));
+        callers[i].done(*highest - (callers.size() - i - 1));
       } else {
         callers[i].done(highest.status());
       }

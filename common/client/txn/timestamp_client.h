@@ -35,10 +35,6 @@ class TimestampClient {
   // Gives up at the time `until` at the latest.
   asio::awaitable<absl::StatusOr<uint64_t>> Get(std::optional<Duration> until = std::nullopt);
 
-  // Lets each caller of Get() also own the timestamp after its result. REQUIRES: no call has begun.
-  // TinyKV never calls this method, which remains from version 1.0.0.
-  void TakeSpares() { stride_ = 2; }
-
   // Asks an overloaded scheduler to serve this client first. REQUIRES: no call has begun.
   void MarkAsStore() { is_store_ = true; }
 
@@ -71,7 +67,6 @@ class TimestampClient {
 
   const ClientOptions options_;
   const std::unique_ptr<SchedulerConnection> connection_;
-  uint32_t stride_ = 1;  // the number of timestamps for each caller
   bool is_store_ = false;
 
   Mutex mutex_;

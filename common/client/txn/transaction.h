@@ -81,8 +81,6 @@ class Transaction : public Snapshot {
 
   using Snapshot::reads;
   using Snapshot::start_timestamp;
-  // Returns false. This method remains from version 1.0.0.
-  bool has_early_start() const { return false; }
   const std::shared_ptr<WriteBuffer>& writes() const { return own_; }
   // Returns whether Database::Run() begins again after a conflict.
   bool is_repeatable() const { return is_repeatable_; }

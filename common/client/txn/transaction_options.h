@@ -60,7 +60,7 @@ struct TransactionOptions {
   // Database::Run() and Database::Begin() use this level.
   IsolationLevel isolation = DefaultIsolation();
 
-  // This option of version 1.0.0 has no effect: a transaction gets its timestamp before its body.
+  // Deprecated, and without effect: a transaction always gets its timestamp before its body.
   bool early_start = true;
 };
 
