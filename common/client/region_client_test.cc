@@ -344,7 +344,7 @@ TEST_F(RegionChange, DoesNotChangeARegionThatHasChanged) {
   EXPECT_TRUE(Contains(MessageOf(again), "region 1 has changed in the meantime"));
 }
 
-TEST_F(RegionChange, SaysThatAnOldStoreCannotDoIt) {
+TEST_F(RegionChange, SaysThatAStoreWithoutTheCallCannotDoIt) {
   ToyStore old;
   kvrpcpb::StoreStatusResponse status = regions_.StatusOf(1);
   status.mutable_stores(0)->set_address(old.address());

@@ -100,7 +100,6 @@ void GrpcTransport::Greet() {
 
 void GrpcTransport::OnStream(const StoreIdentity& store) {
   if (!store.address.empty()) LearnAddress(store.store_id, store.address);
-  if (const auto sender = FindSender(store.store_id)) sender->SetTakesParts(store.takes_parts);
 }
 
 void GrpcTransport::LearnAddress(StoreId store, const std::string& address) {

@@ -28,7 +28,7 @@ std::string Dropped(const std::string& reason, int count) {
 
 // A stream from store 1 to store 2 in cluster 7 has this metadata.
 const std::map<std::string, std::string> kIdentity = {
-    {kClusterIdKey, "7"}, {kStoreIdKey, "1"}, {kToStoreIdKey, "2"}};
+    {kClusterIdKey, "7"}, {kStoreIdKey, "1"}, {kToStoreIdKey, "2"}, {kTakesPartsKey, "1"}};
 
 // Returns how a store answers a stream with this metadata.
 grpc::Status OpenRaft(const std::string& address,
@@ -186,10 +186,6 @@ TEST(GrpcTransport, DeliversAMessageThatExceedsTheLimitsOfBothStores) {
   a.transport().SetAddress(2, b.address());
   b.transport().SetAddress(1, a.address());
   const std::string large = std::string(2 * kMessagePartBytes, 'x') + "end";
-  // Store 2 may be of an earlier release, until it opens a stream of its own.
-  EXPECT_EQ(a.Send(2, large).code(), absl::StatusCode::kResourceExhausted);
-  ASSERT_TRUE(b.Send(1, "hello").ok());
-  a.WaitForMessages(1);
   Messages sent;
   for (const std::string& message : {large, std::string("small"), large + '2'}) {
     ASSERT_TRUE(a.Send(2, message).ok());
@@ -287,6 +283,19 @@ TEST(GrpcTransport, RefusesAStreamOfAnotherClusterOrForAnotherStore) {
   EXPECT_EQ(b.message_count(), 0u);
 }
 
+TEST(GrpcTransport, RefusesAStoreOfAReleaseBefore120) {
+  TestStore store(2);
+  store.Receive();
+  store.StartServer();
+  auto metadata = kIdentity;
+  metadata.erase(kTakesPartsKey);
+  const grpc::Status refused = OpenRaft(store.address(), metadata);
+  EXPECT_EQ(refused.error_code(), grpc::FAILED_PRECONDITION);
+  EXPECT_EQ(refused.error_message(), MessageOf(OldReleaseError("server 1")));
+  EXPECT_EQ(store.message_count(), 0u);
+  EXPECT_TRUE(OpenRaft(store.address(), kIdentity).ok());
+}
+
 TEST(GrpcTransport, RefusesAMessageAboveItsOwnLimit) {
   TestStore store(2, {.message_bytes_max = 1});
   store.Receive();
@@ -303,7 +312,7 @@ TEST(GrpcTransport, RefusesAStreamWithoutAWholeIdentity) {
   zero[kStoreIdKey] = "0";
   EXPECT_EQ(OpenRaft(b.address(), {}).error_code(), grpc::StatusCode::FAILED_PRECONDITION);
   EXPECT_EQ(OpenRaft(b.address(), zero).error_code(), grpc::StatusCode::FAILED_PRECONDITION);
-  for (const auto& [missing, value] : kIdentity) {
+  for (const char* missing : {kClusterIdKey, kStoreIdKey, kToStoreIdKey}) {
     auto partial = kIdentity;
     partial.erase(missing);
     const grpc::Status status = OpenRaft(b.address(), partial);

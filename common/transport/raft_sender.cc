@@ -190,11 +190,6 @@ std::string RaftSender::stream_address() const {
   return stream_address_;
 }
 
-void RaftSender::SetTakesParts(bool takes_parts) {
-  MutexLock lock(mutex_);
-  takes_parts_ = takes_parts;
-}
-
 bool RaftSender::IsBroken() const {
   MutexLock lock(mutex_);
   return failures_ > 0 && state_ != State::kOpen;
@@ -305,7 +300,7 @@ void RaftSender::Pump() {
 }
 
 bool RaftSender::GoesInParts(const std::string& message) const {
-  return takes_parts_ && in_batches_ && message.size() > kMessagePartBytes &&
+  return in_batches_ && message.size() > kMessagePartBytes &&
          message.size() <= kSplitMessageBytesMax;
 }
 

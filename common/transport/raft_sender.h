@@ -4,8 +4,8 @@
 // there is a message and stays open. If it breaks, the sender opens the next one after a pause,
 // which grows with each failure. Messages that become too old in the meantime are dropped.
 //
-// Stores may have different limits for a request. So a large message is sent in parts, unless the
-// other store is too old to understand them.
+// Stores may have different limits for a request. So a large message is sent in parts, except to
+// the original TinyKV, which has no RaftBatches.
 //
 // Invariants:
 //   1. There is at most one stream. After a stream breaks, no message is written, and no other
@@ -60,8 +60,6 @@ class RaftSender : public std::enable_shared_from_this<RaftSender> {
   std::string address() const;
   // Returns the address for streams. It differs from address() if the store has cluster.listen.
   std::string stream_address() const;
-
-  void SetTakesParts(bool takes_parts);
 
   // Returns whether the last stream has broken, and no later one was accepted.
   bool IsBroken() const;
@@ -128,7 +126,6 @@ class RaftSender : public std::enable_shared_from_this<RaftSender> {
   uint64_t queue_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   State state_ ABSL_GUARDED_BY(mutex_) = State::kIdle;
   bool in_batches_ ABSL_GUARDED_BY(mutex_) = true;  // whether to use the rpc RaftBatches
-  bool takes_parts_ ABSL_GUARDED_BY(mutex_) = false;
   bool closed_ ABSL_GUARDED_BY(mutex_) = false;
   uint64_t streams_opened_ ABSL_GUARDED_BY(mutex_) = 0;
   int streams_alive_ ABSL_GUARDED_BY(mutex_) = 0;

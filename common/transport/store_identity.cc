@@ -27,6 +27,12 @@ absl::StatusOr<std::optional<uint64_t>> Find(const Metadata& metadata, const cha
 
 }  // namespace
 
+absl::Status OldReleaseError(std::string_view server) {
+  return FailedPrecondition(server,
+                            " is older than 1.2.0; upgrade the cluster to 1.2.0 first, or stop all "
+                            "servers and then start the new programs");
+}
+
 void AddIdentity(const StoreIdentity& self, StoreId to, grpc::ClientContext& context) {
   context.AddMetadata(kClusterIdKey, std::to_string(self.cluster_id));
   context.AddMetadata(kStoreIdKey, std::to_string(self.store_id));
@@ -49,8 +55,9 @@ absl::StatusOr<StoreIdentity> CheckIdentity(const StoreIdentity& self, const Met
   }
   StoreIdentity sender{.cluster_id = self.cluster_id};
   if (!cluster_id.has_value() || !to.has_value() || !from.has_value()) return sender;
+  // An older leader's lease would rest on a promise that this server does not make.
+  if (!metadata.contains(kTakesPartsKey)) return OldReleaseError(Concat("server ", *from));
   sender.store_id = *from;
-  sender.takes_parts = metadata.contains(kTakesPartsKey);
   const auto address = metadata.find(kAddressKey);
   if (address != metadata.end()) {
     const std::string text(address->second.data(), address->second.size());

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 
 #include <grpcpp/client_context.h>
 #include <grpcpp/support/string_ref.h>
@@ -24,25 +25,28 @@ struct StoreIdentity {
   uint64_t cluster_id = 0;
   StoreId store_id = 0;
   std::string address = {};  // HOST:PORT where the store is reached; empty if others know it
-  bool takes_parts = false;  // CheckIdentity() says whether it understands RaftBatch.part.
 };
 
 // These are the names in the metadata. The values are decimal numbers.
 inline constexpr char kClusterIdKey[] = "tinykv-cluster-id";
-inline constexpr char kStoreIdKey[] = "tinykv-store-id";        // the sender
-inline constexpr char kToStoreIdKey[] = "tinykv-to-store-id";   // the receiver
-inline constexpr char kAddressKey[] = "tinykv-store-address";   // the sender's, if it has one
-inline constexpr char kTakesPartsKey[] = "tinykv-takes-parts";  // absent up to release 1.1.0
+inline constexpr char kStoreIdKey[] = "tinykv-store-id";       // the sender
+inline constexpr char kToStoreIdKey[] = "tinykv-to-store-id";  // the receiver
+inline constexpr char kAddressKey[] = "tinykv-store-address";  // the sender's, if it has one
+// A server without this key is older than 1.2.0, and cannot take large messages in parts.
+inline constexpr char kTakesPartsKey[] = "tinykv-takes-parts";
 // If a store has a port for other stores (cluster.listen), it refuses streams on the port for
 // clients. This field in the metadata of the refusal has the right address.
 inline constexpr char kClusterAddressKey[] = "tinykv-cluster-address";
+
+// Returns the error that refuses `server`, such as "store 3", and says how to upgrade it.
+absl::Status OldReleaseError(std::string_view server);
 
 void AddIdentity(const StoreIdentity& self, StoreId to, grpc::ClientContext& context);
 
 // Returns the store that sends a stream with this metadata to `self`. Its id is 0 if the stream is
 // anonymous.
-// Errors: kFailedPrecondition if it is of another cluster or meant for another store,
-// kInvalidArgument if an id is not a number.
+// Errors: kFailedPrecondition if it is of another cluster, meant for another store, or lacks
+// kTakesPartsKey; kInvalidArgument if an id is not a number.
 absl::StatusOr<StoreIdentity> CheckIdentity(
     const StoreIdentity& self, const std::multimap<grpc::string_ref, grpc::string_ref>& metadata);
 

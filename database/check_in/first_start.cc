@@ -73,11 +73,11 @@ absl::StatusOr<StoreStart> DecideStart(uint64_t cluster_id, const MemberAnswers&
     } else if (answer->peers(0).region().region_epoch().conf_ver() > 1) {
       return FailedPrecondition(
           "it is empty, and the members of the scheduler have changed since the first start; see "
-          "\"Replacing a scheduler\" in docs/recovery.md");
+          "\"Replacing a scheduler\" in docs/operate/recovery.md");
     } else if (answer->peers(0).region().peers_size() != std::ssize(others) + 1) {
       return FailedPrecondition(
           "it is empty, and the cluster has begun with other members than those in "
-          "cluster.stores; see \"Adding and removing servers\" in docs/operating.md");
+          "cluster.stores; see \"Adding and removing servers\" in docs/operate/running.md");
     } else if (answer->peers(0).term() > raft::kBootstrapEntry.term) {
       has_begun = true;
     }
@@ -87,7 +87,7 @@ absl::StatusOr<StoreStart> DecideStart(uint64_t cluster_id, const MemberAnswers&
   if (without_data == 0) return StoreStart::kRejoin;
   return Unavailable("scheduler ", without_data,
                      " has no data either, although the cluster is not new; find one of the two "
-                     "disks, or see \"Rebuilding the scheduler\" in docs/recovery.md");
+                     "disks, or see \"Rebuilding the scheduler\" in docs/operate/recovery.md");
 }
 
 absl::StatusOr<StoreStart> DecideJoin(uint64_t cluster_id, StoreId self,

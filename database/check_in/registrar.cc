@@ -11,6 +11,7 @@
 #include "database/health/symptoms.h"
 #include "database/history/deleted_ranges.h"
 #include "database/recovery/rebuild.h"
+#include "database/upgrades/release.h"
 #include "stage3-multiraft/scheduler/cluster_summary.h"
 
 namespace tinykv::control {
@@ -152,8 +153,7 @@ absl::Status Registrar::CheckRecords(Leadership& leadership, bool for_ids) {
   const bool is_young = clock_.Now() - started_ < kStartWait;
   const bool has_just_begun = is_young && clock_.Now() - leadership.began() < kTimestampWait;
   if (roster.record().counts().empty()) {
-    // The scheduler is new, or its stores are too old for check-ins. A new one may replace a lost
-    // one.
+    // The scheduler is new, or its stores make no check-ins. A new one may replace a lost one.
     const bool is_new = options_.has_stores && leadership.records().first_store == 0;
     if (!is_new || !has_just_begun) return absl::OkStatus();
     return Unavailable("the scheduler is new, and waits for its stores");
@@ -172,6 +172,12 @@ Answer<carepb::CheckInResponse> Registrar::CheckIn(const carepb::CheckInRequest&
   Leadership& leadership = *held;
   Roster& roster = RosterOf(leadership);
   TKV_CO_RETURN_IF_ERROR(CheckRequest(request, roster));
+  carepb::CheckInResponse response;
+  if (const absl::Status old = CheckRelease(request); !old.ok()) {
+    log::Warning("refused a store", {{"error", old}});
+    response.set_refusal(std::string(MessageOf(old)));
+    co_return response;
+  }
   if (request.has_regions()) store_with_data_ = request.store_id();
   const carepb::Memento& memento = request.record().memento();
   const bool knows_more = KnowsMore(request, leadership);
@@ -185,7 +191,6 @@ Answer<carepb::CheckInResponse> Registrar::CheckIn(const carepb::CheckInRequest&
   if (knows_more) co_return co_await RaiseRecords(leadership, request, std::move(writes));
   if (inherits) inherited_ = memento;
 
-  carepb::CheckInResponse response;
   if (!WasRemoved(leadership, request.store_id())) {
     response = roster.CheckIn(request, clock_.Now(), clock_.UnixMillis());
     is_saved_ = false;
@@ -414,7 +419,7 @@ std::map<StoreId, carepb::Problem> Registrar::Judge(Leadership& leadership) {
     if (WasRemoved(leadership, id)) roster.Remove(id);
     auto [health, finding, heir] = roster.Judge(store, clock_.Now());
     health.may_be_alive = roster.SilenceOf(id) <= stores.limits().down_time_max;
-    // The roster has no opinion of a store that is too old for check-ins.
+    // The roster has no opinion of a store that makes no check-ins.
     if (roster.SilenceOf(id) > stores.limits().silence_max) health.is_stalled = true;
     leadership.core().SetHealth(id, health);
     if (!finding.problem.empty()) add(finding);

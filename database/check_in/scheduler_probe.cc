@@ -60,7 +60,7 @@ absl::Status SchedulerProbe::Ask() {
   const auto ask = [this](const char* path, auto request, auto response) {
     const absl::Status status =
         WaitFor(InlineExecutor(), scheduler_.AskScheduler(path, request, response));
-    // An older scheduler has no breaks.
+    // A student's scheduler has no breaks.
     return absl::IsUnimplemented(status) ? absl::OkStatus() : Annotate(status, path);
   };
   TKV_RETURN_IF_ERROR(timestamps_.status());

@@ -35,7 +35,7 @@ TEST_F(ClientLocksTest, AWriteWithoutAnEarlierLockStillConflicts) {
 
 TEST_F(ClientLocksTest, RunRepeatsABodyWithoutReadsIfItsKeyIsCommittedMeanwhile) {
   for (const bool writes : {true, false}) {
-    for (int i = 0; i < 40; ++i) Put("a", "old");  // Version 1.0.0 missed the conflict after these.
+    for (int i = 0; i < 40; ++i) Put("a", "old");
     const auto use_key = [writes](Transaction& txn) { writes ? txn.Put("a", "") : txn.Lock("a"); };
     bodies_ = 0;
     const auto body = [&](Transaction& txn) -> asio::awaitable<absl::Status> {
@@ -269,7 +269,7 @@ TEST_F(ClientLocksTest, AllReadsPassASlowCommitWhichGetsALaterTimestamp) {
   for (const Change& change : changes) EXPECT_EQ(change.timestamp, committed);
 }
 
-TEST_F(ClientLocksTest, WithAnOldStoreReadsWaitAndLocksAreRefused) {
+TEST_F(ClientLocksTest, WithAStudentsStoreReadsWaitAndLocksAreRefused) {
   store_.is_old = true;
   const auto writer = Begin();
   writer->Put("k", "new");

@@ -60,7 +60,7 @@ class ProductLocking final : public ClientLocking {
  private:
   static constexpr Limit<size_t> kPushesMax = {"remembered pushes", 1024};
 
-  // Returns false if the transaction has ended, or if its client or its store is too old.
+  // Returns false if the transaction has ended, or if its client or its store cannot push.
   static asio::awaitable<absl::StatusOr<bool>> Push(Cluster& cluster, const kvrpcpb::LockInfo& lock,
                                                     uint64_t timestamp) {
     if (lock.min_commit_ts() == 0) co_return false;

@@ -260,7 +260,7 @@ class PessimisticLocks final : public HeldLocks {
       auto response = co_await timed.cluster.Lock(RequestFor(wanted, wait));
       absl::Status obstacle = response.status();
       if (absl::IsUnimplemented(obstacle)) {
-        co_return Annotate(obstacle, "the store is too old for pessimistic locks");
+        co_return Annotate(obstacle, "the store has no pessimistic locks");
       }
       if (response.ok()) {
         if (!response->deadlock().empty()) co_return DeadlockOf(*response);

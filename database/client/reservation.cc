@@ -123,7 +123,7 @@ class StoreReservation final : public RangeReservation {
   Duration wasted_ = {};
   Duration in_vain_ = {};  // the reserved time of attempts that the reservation could not help
   Duration renewed_ = {};
-  bool is_refused_ = false;  // A store is too old, or has too many reservations.
+  bool is_refused_ = false;  // A store takes no reservations, or has too many.
   Duration ttl_ = kReservedTimeMin;
   RangeSet keys_;
   uint64_t id_ = 0;     // 0 while no reservation is needed

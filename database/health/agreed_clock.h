@@ -23,7 +23,7 @@ class AgreedClock final : public Clock {
   Duration Now() const override { return machine_.Now(); }
   int64_t UnixMillis() const override;
 
-  // Notes the date that another server has just sent. Older servers send 0.
+  // Notes the date that another server has just sent. Ignores 0.
   void Hear(ServerId server, int64_t unix_ms);
   // Returns how far the machine's date is ahead of the last one that a majority has agreed on.
   int64_t LeadMillis() const;

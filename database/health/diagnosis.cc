@@ -12,7 +12,7 @@ namespace {
 
 void AddOwnFindings(ServerId server, const carepb::Health& health, std::vector<Finding>& found) {
   Subject subject = Subject::Of(health);
-  subject.server = server;  // An old server has not told its id.
+  subject.server = server;  // A student's server has not told its id.
   for (const Symptom& one : SymptomsOf(health)) found.push_back(FindingOf(one, subject));
   for (const kvrpcpb::Finding& one : health.findings()) {
     found.push_back(MakeFinding(one.is_remote() ? Cause::kRemoteJob : Cause::kBackground, subject,

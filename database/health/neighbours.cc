@@ -9,6 +9,7 @@
 #include "common/client/client_channel.h"
 #include "common/client/store_routes.h"
 #include "common/client/tls_failure.h"
+#include "database/upgrades/release.h"
 #include "proto/carepb.grpc.pb.h"
 
 namespace tinykv::control {
@@ -145,8 +146,9 @@ void Neighbours::Start(ServerId server, Link& link, const carepb::Health& own) {
 }
 
 void Neighbours::OnAnswer(Link& link, absl::Status status) {
+  if (status.ok()) status = CheckRelease(link.answer.health(), "the server");
   if (status.ok()) Hear(link.answer.health());
-  if (absl::IsUnimplemented(status)) status = absl::OkStatus();  // An old program has answered.
+  if (absl::IsUnimplemented(status)) status = absl::OkStatus();  // It is a student's server.
   // A channel that has failed would pause before it connects again, and keep an old IP address.
   link.needs_channel = !status.ok();
   if (status.ok() && link.has_worked && link.target.has_broken_stream) {

@@ -89,7 +89,6 @@ void SelfCheck::Probe(Executor& thread) {
     finding.set_remedy(one.remedy);
     finding.set_is_note(one.is_note);
     finding.set_is_remote(one.is_remote);
-    found.set_remote_failures(found.remote_failures() + (one.is_remote ? 1 : 0));
   }
   thread.PostAfter(kProbeInterval, [this, &thread] { Probe(thread); });
   MutexLock lock(mutex_);

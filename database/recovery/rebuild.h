@@ -44,8 +44,7 @@ struct RebuildPlan {
 };
 
 // Returns a plan after which each key has exactly one region that can elect a leader. Errors:
-// kUnavailable if a working region is catching up; kFailedPrecondition if no store is left, or if
-// an older store reports too little to find the latest copy.
+// kUnavailable if a working region is catching up; kFailedPrecondition if no store is left.
 absl::StatusOr<RebuildPlan> PlanRebuild(const Survivors& survivors);
 
 // Returns the orders for each store, without its identity. `ids` has two new ids for each piece,

@@ -18,8 +18,6 @@ struct Copy {
     const metapb::RegionEpoch& epoch = region().region_epoch();
     return std::tuple(epoch.version(), epoch.conf_ver(), raftstore::VotersIn(region()));
   }
-  // Older stores do not report the term of the last entry. It is at most the current term.
-  bool has_last_term() const { return peer->last_term() != 0 || peer->term() == 0; }
 };
 
 // Returns the copies with data, those with the latest descriptions first.
@@ -36,7 +34,7 @@ std::vector<Copy> CopiesOf(const Survivors& survivors) {
 
 // Returns the store with the best log for the keys of `described`. The epoch of a copy only shows
 // what it has applied, so a copy of the same region with an older epoch may have the better log.
-absl::StatusOr<StoreId> StoreWithBestLog(const Copy& described, std::vector<Copy> rivals) {
+StoreId StoreWithBestLog(const Copy& described, std::vector<Copy> rivals) {
   // A copy with a later version has lost the keys in a split.
   std::erase_if(rivals, [&](const Copy& copy) {
     return copy.region().id() != described.region().id() ||
@@ -48,22 +46,12 @@ absl::StatusOr<StoreId> StoreWithBestLog(const Copy& described, std::vector<Copy
   std::erase_if(rivals, [&](const Copy& copy) { return copy.peer->last_index() < committed; });
   if (rivals.empty()) return described.store;  // Only a damaged report can cause this.
 
-  const auto older = std::ranges::find_if_not(rivals, &Copy::has_last_term);
-  const bool has_terms = older == rivals.end();
-  const Copy& best = *std::ranges::max_element(rivals, {}, [&](const Copy& copy) {
-    const kvrpcpb::PeerStatus& log = *copy.peer;
-    // The term of the last entry counts before the length (Raft 5.4.1). The current term says
-    // nothing about a log, because a deposed leader learns it from any message.
-    return has_terms ? std::tuple(log.last_term(), log.last_index(), log.committed())
-                     : std::tuple(log.committed(), log.last_index(), uint64_t{0});
-  });
-  const auto may_be_better = [&](const Copy& copy) {
-    return copy.store != best.store && copy.peer->last_index() > committed;
+  // The term of the last entry counts before the length (Raft 5.4.1). The current term says nothing
+  // about a log, because a deposed leader learns it from any message.
+  const auto quality = [](const Copy& copy) {
+    return std::tuple(copy.peer->last_term(), copy.peer->last_index(), copy.peer->committed());
   };
-  if (has_terms || std::ranges::none_of(rivals, may_be_better)) return best.store;
-  return FailedPrecondition("store ", older->store, " runs an older program, so it is unknown ",
-                            "which copy of region ", described.region().id(),
-                            " is the latest; restart that store with the new program");
+  return std::ranges::max_element(rivals, {}, quality)->store;
 }
 
 // Returns the latest descriptions of the regions that still have a majority.
@@ -150,8 +138,7 @@ absl::StatusOr<RebuildPlan> PlanRebuild(const Survivors& survivors) {
     if (working.contains(copy.region().id())) continue;
     plan.ended[copy.store].insert(copy.region().id());
     if (Without(copy.region(), taken).empty()) continue;
-    TKV_ASSIGN_OR_RETURN(const StoreId store, StoreWithBestLog(copy, copies));
-    claim(copy.region(), store);
+    claim(copy.region(), StoreWithBestLog(copy, copies));
   }
   claim(metapb::Region(), survivors.begin()->first);
 

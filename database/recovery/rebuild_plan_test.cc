@@ -170,16 +170,6 @@ TEST(PlanRebuild, ChoosesForEachHalfOfASplitThatOneCopyHasNotApplied) {
   EXPECT_EQ(plan.pieces[1].store, 1U);
 }
 
-TEST(PlanRebuild, ChoosesAmongOlderStoresOnlyIfTheIndexesDecide) {
-  const kvrpcpb::PeerStatus older = CopyWith({.last_index = 22, .committed = 10});
-  ExpectChoice(older, CopyWith({.last_index = 10, .committed = 10}));
-  ExpectChoice(older, CopyWith({.last_term = 6, .last_index = 9, .committed = 9}));
-  for (const uint64_t last_term : {0, 7}) {
-    const auto other = CopyWith({.last_term = last_term, .last_index = 12, .committed = 12});
-    EXPECT_TRUE(absl::IsFailedPrecondition(PlanRebuild({{1, {older}}, {2, {other}}}).status()));
-  }
-}
-
 TEST(RebuildPlan, ALearnerMakesNoMajorityButHasACopy) {
   kvrpcpb::PeerStatus peer;
   peer.mutable_region()->set_id(1);

@@ -1,4 +1,4 @@
-// docs/recovery.md describes both procedures, and database/recovery/ runs them.
+// docs/operate/recovery.md describes both procedures, and database/recovery/ runs them.
 #include <algorithm>
 
 #include <nlohmann/json.hpp>
@@ -14,7 +14,7 @@
 namespace tinykv::ctl {
 namespace {
 
-using Stub = control::CareClient::Stub;
+using Stub = control::ControlClient::Stub;
 
 constexpr Duration kRebuildTimeMax = std::chrono::minutes(2);
 
@@ -188,7 +188,7 @@ absl::Status SendOrders(const Session& session, const Recovery& recovery,
     }
     order.mutable_store()->set_cluster_id(ClusterIdOf(recovery.cluster));
     order.mutable_store()->set_store_id(store);
-    TKV_RETURN_IF_ERROR(control::CareClient(session.options)
+    TKV_RETURN_IF_ERROR(control::ControlClient(session.options)
                             .Ask(recovery.addresses.at(store), &Stub::Rebuild, order)
                             .status());
   }

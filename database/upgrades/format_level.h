@@ -36,7 +36,7 @@ inline absl::Status LevelError(uint32_t level, std::string_view feature, bool kn
   return FailedPrecondition(need, "; tinykv-ctl doctor says what the level waits for");
 }
 
-// Both numbers are 0 if the server is silent, or too old to tell them.
+// Both numbers are 0 if the server is silent, or supports no levels.
 struct ServerLevel {
   uint32_t supported = 0;
   uint32_t closed = 0;  // Programs below this level refuse its directory.

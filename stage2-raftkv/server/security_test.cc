@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <string>
 
+#include "common/base/address.h"
 #include "common/base/text_test_util.h"
 #include "common/security/certificates_test_util.h"
 #include "common/transport/store_identity.h"
@@ -54,9 +55,7 @@ class SecureStores : public Stage2Server {
     const auto stub = tinykvpb::TinyKv::NewStub(
         Credentials::MakeChannel(credentials.get(), address, grpc::ChannelArguments()));
     grpc::ClientContext context;
-    context.AddMetadata(kClusterIdKey, "1");
-    context.AddMetadata(kStoreIdKey, "2");
-    context.AddMetadata(kToStoreIdKey, "1");
+    AddIdentity({.cluster_id = 1, .store_id = 2}, 1, context);
     context.set_wait_for_ready(true);
     raft_serverpb::Done done;
     const auto stream = stub->Raft(&context, &done);

@@ -23,8 +23,8 @@ export class Members {
     this.silent = pages.filter(({id, address}) => !address && id !== self).map(({id}) => id);
   }
 
-  // Returns the address of a member's page. Older members say only where they serve clients. For
-  // them, this assumes that the two ports of each member have the same distance.
+  // Returns the address of a member's page. A silent member, or a student's, has not told it. For
+  // these, this assumes that the two ports of each member have the same distance.
   pageOf(member) {
     if (this.pages.has(member.id)) return new URL(this.pages.get(member.id));
     const page = new URL(member.url);

@@ -37,7 +37,7 @@ export function showSpeed({stores, unavailable}, load, past, colours) {
       element("p", `cause ${level}`, text))));
   const missing = stores.filter(({id}) => !load.stores.some((store) => store.id === id)).length;
   at("missing").textContent = missing === 0 ? "" :
-      `The figures lack ${counted(missing, "store")}, which may be silent or of an older release.`;
+      `The figures lack ${counted(missing, "store")}, which may be silent.`;
   showTable(at("loads"), columnsOf(load.stores, colours), load.stores);
   const hot = load.hot_key;
   at("hot").textContent = !hot ? "" :
@@ -65,7 +65,7 @@ function usageOf(text, used, limit, isFull) {
 function columnsOf(stores, colours) {
   const counter = (key, isHigh) => (store) => (
       marked(rate(store[key]), isHigh(store), store[key] === 0));
-  // Stores without transactions, and those of an older release, do not count commits.
+  // Stores without transactions do not count commits.
   const commits = ({commits: value}) => (
       marked(value === null ? "unknown" : rate(value), false, !value));
   return [

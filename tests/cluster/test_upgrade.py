@@ -4,6 +4,7 @@ $TINYKV_OLD_PROGRAMS may name a folder with programs of release 1.2.0 (38c547d4)
 """
 
 import itertools
+import json
 import os
 import re
 import threading
@@ -14,6 +15,7 @@ from pathlib import Path
 from tests.harness import CTL, Ctl
 
 from .cluster import BIN, ClusterTest
+from .dead_client import DeadClient, field
 
 OLD = os.environ.get("TINYKV_OLD_PROGRAMS")
 
@@ -64,6 +66,21 @@ class UpgradeTest(ClusterTest):
         self.add_store()
         self.insist("store", "offline", silent)
         self.wait_until(lambda: any("a learner votes now" in one.log() for one in self.stores))
+
+    def test_the_scheduler_refuses_a_store_from_before_the_last_release(self):
+        self.begin(stores=1)
+        store = json.loads(self.stores[0].page("/status"))["store"]
+        names = [b""] * 10
+
+        def check_in():
+            health = b"".join(field(30, field(1, name)) for name in names)
+            request = field(1, field(1, store["cluster_id"])) + field(2, 77) + field(17, health)
+            return DeadClient(self.scheduler.address, 0, []).ask("CheckIn", request, "carepb.Care")
+
+        names[3] = b"tikv_protocol"  # Release 1.1.1 has this setting here.
+        self.assertIn(b"store 77 is older than 1.2.0; upgrade the cluster to 1.2.0", check_in())
+        names[3], names[9] = names[9], names[3]
+        self.assertNotIn(b"older", check_in())
 
     def write(self, programs, name, is_over):
         """Puts keys until the end. Returns the lines of their dump. No request may fail."""

@@ -39,7 +39,7 @@ constexpr Duration kReadTarget = milliseconds(50);
 // write together must end well before the first heartbeat, which is sent after a second.
 constexpr Duration kWriteTarget = milliseconds(150);
 constexpr Limit<uint64_t> kFirstLimit = {"requests that a server first admits", 256};
-// The libraries of version 1.1.0 repeat a request after 1.67 s.
+// A client that gets no answer repeats its request, which would then wait twice.
 constexpr Duration kAdmissionWaitMax = milliseconds(1000);
 // A store looks at Context.queued_ms of one in so many requests.
 constexpr uint32_t kRequestsPerLook = 16;

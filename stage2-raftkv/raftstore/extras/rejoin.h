@@ -45,8 +45,6 @@
 // tell this from the loss of its disk (StoreOptions::late_members_rejoin). Several members may be
 // late, so such a member answers the questions of the others even while it rejoins.
 //
-// Older versions of this program do not answer the question. If a member runs one, B waits forever.
-//
 // Thread-safety: none. It belongs to the peer's actor.
 #pragma once
 
