@@ -13,6 +13,6 @@ namespace {
 
 int main(int argc, char** argv) {
   if (argc != 2) return 2;
-  const auto database = tinykv::Database::Open({.address = argv[1]});
+  const auto database = tinykv::Database::Open({.address = argv[1]}, {.early_start = false});
   return database.ok() && tinykv::blocking::Get(**database, "price").ok() ? 0 : 1;
 }

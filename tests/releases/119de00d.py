@@ -1,7 +1,7 @@
 """This program was written against the Python client of 119de00d. Never change it to make it pass.
 
 test_released.py runs it with today's package, on the data of that release. Its argument is the
-address of the scheduler. It uses what was new in this release.
+address of the scheduler. It uses what was new in this release, and reads the stored locks.
 """
 
 import asyncio
@@ -17,6 +17,16 @@ from tinykv_client import (
     Queue,
     UnfinishedWorkWarning,
 )
+
+
+def read_behind_async_locks(db):
+    """This client commits in two phases, but it must end the async commits of other clients."""
+    assert dict(db.snapshot().scan(prefix="late/")) == {
+        b"late/complete": b"new",
+        b"late/half-committed": b"new",
+        b"late/no-primary": b"old",
+        b"late/no-secondary": b"old",
+    }
 
 
 def use_the_ids_of_jobs(db):
@@ -52,6 +62,7 @@ async def use_asyncio(address, cluster_id):
 def main(address):
     assert issubclass(UnfinishedWorkWarning, RuntimeWarning)
     with Database(address, timeout=60) as db:
+        read_behind_async_locks(db)
         use_the_ids_of_jobs(db)
         use_the_time_to_live(db)
         cluster_id = db.cluster_id()

@@ -1,10 +1,10 @@
 """Records the data and the output of a release, for test_released.py. It needs curl and bubblewrap.
 
-Build a checkout of the release. Then run this in the folder tools:
-    python3 -m tests.releases.record CHECKOUT tests/releases/COMMIT.tar.xz
+Build a checkout of the release. Then run this:
+    PYTHONPATH=tools python3 -m tests.releases.record CHECKOUT tests/releases/COMMIT.tar.xz
 
 It records a continuous backup, so it needs release 1.2.0 or a later one. Earlier versions of this
-file wrote the older archives.
+file wrote the older archives. That of f26add2 has only stages 1 and 2, with memtables of 64 KiB.
 """
 
 import json
@@ -26,6 +26,8 @@ from .servers import SECONDS_MAX, Servers
 
 Commands = list[list[str]]
 
+WITHOUT = "--without=raw-keys,ttl"
+
 # The tests expect the dump at the end.
 COMMANDS = [
     ["get", "key/007"],
@@ -36,7 +38,7 @@ COMMANDS = [
     ["scan", "key/01", "--prefix", "--keys-only"],
     ["--json", "scan", "key/", "--prefix", "--count"],
     ["get"],
-    ["dump"],
+    ["dump", WITHOUT],
 ]
 RAW_COMMANDS = [
     ["raw", "get", "key/007"],
@@ -44,13 +46,13 @@ RAW_COMMANDS = [
     ["--json", "raw", "scan", "lease"],
     ["raw", "put", "lease", "bob", "--if-missing"],
     ["ttl", "city"],
-    *(["dump", "--cf", family] for family in ("default", "lock", "write")),
+    *(["dump", WITHOUT, "--cf", family] for family in ("default", "lock", "write")),
 ]
 OFFLINE_COMMANDS = [
     ["directory", "show", "store"],
     ["--json", "directory", "show", "store"],
     ["directory", "verify", "store"],
-    ["directory", "dump", "store", "-"],
+    ["directory", "dump", "store", "-", WITHOUT],
     *(["--json", "verify-backup", name] for name in ("monday", "tuesday")),
 ]
 

@@ -10,7 +10,7 @@ from tests.tools.helpers import ScratchTest
 from tinykv.workspace import here
 
 RELEASE = "119de00d"
-TESTS = "clients/python/tests"
+TESTS = "tools/product/python/tests"  # in that release
 
 # These tests expect a behaviour that the changelog's upgrade steps have ended.
 OUTDATED = [

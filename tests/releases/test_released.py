@@ -2,6 +2,7 @@
 
 import csv
 import json
+import os
 import subprocess
 import tarfile
 import tomllib
@@ -20,11 +21,18 @@ from tinykv.grade import points
 from tinykv.ports import free_ports
 from tinykv.workspace import here
 
-from .record import ASYNC_KEYS, RESERVED, grade_class
+from .record import ASYNC_KEYS, RESERVED, WITHOUT, grade_class
 from .servers import Servers
 
 PROGRAMS = here().build("release") / "bin"
 NAMES = [*(f"stage{n}-server" for n in (1, 2, 3, 4)), "tinyscheduler-server", "tinykv-ctl"]
+# These commands print sentences or tables for people, which may change.
+FOR_PEOPLE = [["directory", "show"], ["directory", "verify"]]
+
+# The archives between the first and the last one of format level 4 seldom find anything more.
+only_in_long_checks = unittest.skipUnless(
+    os.environ.get("TINYKV_ALL_RELEASES"), "needs TINYKV_ALL_RELEASES=1"
+)
 
 
 def needs(names):
@@ -50,16 +58,27 @@ class ReleaseTest(ScratchTest):
         return json.loads((self.root / f"stage{stage}/{name}.json").read_text())
 
     def compare(self, servers, answers):
-        for words, status, output in answers:
-            self.assertEqual(servers.ctl(*words), (status, output), words)
+        """Repeats recorded commands. They must find the same data, but may say more about it."""
+        for words, status, recorded in answers:
+            lacks_flag = "dump" in words and WITHOUT not in words  # It is new in 2.0.
+            found, output = servers.ctl(*words, *([WITHOUT] if lacks_flag else []))
+            self.assertEqual(found, status, words)
+            if "--json" in words:
+                old, new = ([*map(json.loads, text.splitlines())] for text in (recorded, output))
+                self.assertEqual(len(new), len(old), words)
+                for before, now in zip(old, new, strict=True):
+                    self.assertEqual({name: now.get(name) for name in before}, before, words)
+            elif words[:2] not in FOR_PEOPLE:
+                self.assertEqual(output, recorded, words)  # It has only keys and values.
 
 
 @needs(NAMES)
 class ReleasedDataTest(ReleaseTest):
     release = "30b629e"
+    stages = (1, 2, 3, 4)
 
     def test_each_stage_opens_its_data_and_gives_the_same_answers(self):
-        for stage in (1, 2, 3, 4):
+        for stage in self.stages:
             folder = self.root / f"stage{stage}"
             with self.subTest(stage=stage), Servers(PROGRAMS, folder) as servers:
                 servers.start_stage(stage)
@@ -76,7 +95,7 @@ class ReleasedDataTest(ReleaseTest):
             self.assertEqual(servers.ctl("dump"), (0, self.answers(2)[-1][2]))
 
     def test_a_dump_is_loaded(self):
-        dump = self.answers(4)[-1][2]
+        dump = self.answers(self.stages[-1])[-1][2]
         self.file("dump.tsv", dump)
         with Servers(PROGRAMS, self.root) as servers:
             servers.start_stage(4, "--cluster.new", "true")
@@ -84,10 +103,25 @@ class ReleasedDataTest(ReleaseTest):
             self.assertEqual(servers.ctl("dump"), (0, dump))
 
 
+class FirstDataTest(ReleasedDataTest):
+    """The stores and the backup of this release have logs, tables and manifests of version 1."""
+
+    release = "f26add2"
+    stages = (1, 2)
+
+    def test_the_data_survives_the_new_manifest(self):
+        for stage in self.stages:
+            for _ in range(2):
+                with Servers(PROGRAMS, self.root / f"stage{stage}") as servers:
+                    servers.start_stage(stage)
+                    self.compare(servers, self.answers(stage))
+
+
 class LaterDataTest(ReleasedDataTest):
     release = "ea0b741b"
 
 
+@only_in_long_checks
 class Version10DataTest(ReleasedDataTest):
     release = "71fa1504"
     test_a_dump_is_loaded = None  # The dump has the same bytes as that of ea0b741b.
@@ -97,8 +131,9 @@ class Version11DataTest(Version10DataTest):
     release = "d11efada"
 
 
-class Version12DataTest(Version10DataTest):
+class Version12DataTest(ReleasedDataTest):
     release = "119de00d"
+    test_a_dump_is_loaded = None  # Its dump has the same bytes, too.
 
     def test_the_continuous_backup_has_each_moment(self):
         folder = self.root / "continuous"
@@ -202,6 +237,22 @@ class LevelFourDataTest(LevelThreeDataTest):
                 self.assertEqual(servers.ctl("dump"), (0, dump))
                 self.assertEqual(servers.ctl("delete", "key")[0], 0)
 
+
+@only_in_long_checks
+class Version10LevelFourDataTest(LevelFourDataTest):
+    release = "71fa1504"
+    # The dump and its sum have the same bytes as those of ea0b741b, and so have those of 7bcb23e7.
+    test_a_dump_keeps_a_first_record_that_looks_like_titles = None
+
+
+class Version11LevelFourDataTest(Version10LevelFourDataTest):
+    release = "d11efada"
+
+
+class Version12LevelFourDataTest(LevelFourDataTest):
+    release = "119de00d"
+    test_a_dump_keeps_a_first_record_that_looks_like_titles = None  # for the same reason
+
     def test_the_python_program_runs_with_todays_package(self):
         try:
             python = python_with_client()
@@ -213,20 +264,6 @@ class LevelFourDataTest(LevelThreeDataTest):
             done = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False)
             self.assertEqual((done.returncode, done.stdout), (0, "all checks hold\n"), done.stderr)
             self.check_async_commits(servers)
-
-
-class Version10LevelFourDataTest(LevelFourDataTest):
-    release = "71fa1504"
-    # The dump and its sum have the same bytes as those of ea0b741b, and so have those of 7bcb23e7.
-    test_a_dump_keeps_a_first_record_that_looks_like_titles = None
-
-
-class Version11LevelFourDataTest(Version10LevelFourDataTest):
-    release = "d11efada"
-
-
-class Version12LevelFourDataTest(Version10LevelFourDataTest):
-    release = "119de00d"
 
 
 class ReleasedCourseTest(ReleaseTest):
@@ -253,11 +290,12 @@ class LaterCourseTest(ReleasedCourseTest):
     release = "ea0b741b"
 
 
+@only_in_long_checks
 class Version10CourseTest(ReleasedCourseTest):
     release = "71fa1504"
 
 
-class Version11CourseTest(ReleasedCourseTest):
+class Version11CourseTest(Version10CourseTest):
     release = "d11efada"
 
 

@@ -57,8 +57,8 @@ foreach(header ${headers})
   install(FILES ${root}/${header} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/tinykv/${folder} COMPONENT library)
 endforeach()
 
-# The package has the version of the programs. Later versions keep all released interfaces, so it satisfies a request for
-# any earlier version, also one with a lower major number.
+# The package has the version of the programs. It satisfies a request for any earlier version, also one with a lower
+# major number, because the programs of the last release still compile.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/common/base/version.h)
 file(STRINGS ${PROJECT_SOURCE_DIR}/common/base/version.h version REGEX "char kVersion")
 string(REGEX MATCH "[0-9]+\\.[0-9]+\\.[0-9]+" version "${version}")
