@@ -9,8 +9,6 @@ from tinykv.workspace import here
 ROOT = here().root
 FILES = listed(here())
 PAGES = [name for name in FILES if name.endswith(".md")]
-# Messages of the servers and of tinykv-ctl name these. Each only leads to a page in operate/.
-POINTERS = ["docs/backup.md", "docs/operating.md", "docs/recovery.md"]
 
 
 def prose_of(path):
@@ -35,7 +33,7 @@ class ManualTest(unittest.TestCase):
         linked |= dict(links_of("docs/teach/slides/README.md"))
         pages = [name for name in PAGES if re.match(r"docs/(?!book/|README)", name)]
         missing = [name for name in pages if (ROOT / name).resolve() not in linked]
-        self.assertEqual(missing, POINTERS)
+        self.assertEqual(missing, [])
 
     def test_each_link_leads_to_a_file_and_a_heading(self):
         dead = [
@@ -59,5 +57,5 @@ class ManualTest(unittest.TestCase):
         sources = filter(programs.search, FILES)
         code = "".join((ROOT / name).read_text(encoding="utf-8") for name in sources)
         named = set(re.findall(r"docs/[\w/-]+\.md", re.sub(r"(?m)(^|\s)// .*", "", code)))
-        self.assertLessEqual(set(POINTERS), named)
+        self.assertIn("docs/operate/recovery.md", named)
         self.assertEqual(named - set(PAGES), set())

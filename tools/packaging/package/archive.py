@@ -39,7 +39,6 @@ DOCS = (
     *("use/raw-keys.md", "use/change-streams.md", "use/background-work.md"),
     "reference/tikv-compatibility.md",
     *("reference/commands.md", "reference/metrics.md", "reference/settings.md"),
-    *("backup.md", "operating.md", "recovery.md"),  # The programs print these paths.
     *("dashboard.png", "example-config.toml"),
     *("grafana-dashboard.json", "prometheus.yml", "prometheus-alerts.yml"),
 )
