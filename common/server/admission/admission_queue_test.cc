@@ -15,7 +15,7 @@ namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-using Place = AdmissionQueue::Place;
+using QueuePlace = AdmissionQueue::Place;
 
 class AdmissionQueueTest : public testing::Test {
  protected:
@@ -28,7 +28,7 @@ class AdmissionQueueTest : public testing::Test {
   // Lets a request wait. Its name begins with that of its connection.
   void Wait(const std::string& name, AdmissionQueue::Waiter waiter = {}) {
     waiter.connection = name.substr(0, 1);
-    if (waiter.place == Place::kNone) waiter.place = Place::kOwn;
+    if (waiter.place == QueuePlace::kNone) waiter.place = QueuePlace::kOwn;
     waiter.done = [this, name](AdmissionQueue::Verdict verdict) {
       if (name.ends_with("gone")) return false;
       const char* refusal =
@@ -157,7 +157,7 @@ TEST_F(AdmissionQueueTest, ABookedPlaceStaysTakenUntilItsRequestHasEnded) {
 
 TEST_F(AdmissionQueueTest, BookingsThatAreNeverUsedEndAndRaiseTheLimit) {
   while (queue_.HasRoom()) queue_.BookPlace();
-  for (uint64_t i = 0; i < 3 * kLimit; ++i) Wait("a", {.place = Place::kBooked});
+  for (uint64_t i = 0; i < 3 * kLimit; ++i) Wait("a", {.place = QueuePlace::kBooked});
   clock_.Advance(milliseconds(200));
   EXPECT_TRUE(queue_.Tick());
   EXPECT_EQ(ends_.size(), 2 * kLimit);
