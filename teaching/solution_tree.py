@@ -23,7 +23,6 @@ from tinykv.text import for_compiler, read_text
 from tinykv.workspace import EDITABLE, HANDOUT, Workspace, here, shown
 
 from .handout import open_classes, tree
-from .handout.check import lay_out
 from .handout.tree import File, Tree, read_project
 from .mutants import patches, second_solutions
 
@@ -51,7 +50,7 @@ def write(checkout: Workspace, solution: str, stage: int, copy: Workspace) -> No
     else:
         raise Failure(f"{text_of(solution)} is no hand-out: it lacks {HANDOUT} or {EDITABLE}")
     make_private_folder(copy.root.parent)
-    lay_out(files, copy)
+    tree.lay_out(files, copy)
     if EDITABLE in files:
         say(f"the student's files are listed in {shown(copy.root / EDITABLE)}")
 

@@ -15,7 +15,6 @@ In both trees, another switch makes bodies return a constant (constants.py). The
 
 from __future__ import annotations
 
-import contextlib
 import itertools
 import json as json_library
 import os
@@ -26,11 +25,9 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from tests.lint.checks import quick_checks, run_checks
 from tinykv import packages, setup
 from tinykv.console import GREEN, RED, Failure, Step, colour, say
 from tinykv.course import OPEN, Course
-from tinykv.files import listed
 from tinykv.grade import points, verdicts
 from tinykv.grade.points import Task
 from tinykv.gtest_report import Tally
@@ -46,14 +43,16 @@ from .tree import (
     Tree,
     exercises_of,
     holes_of,
+    lay_out,
     origin,
     plain_tree,
     read_reference,
     student_tree,
     switched_tree,
     verify,
-    write_tree,
 )
+
+lazy from tests.lint.checks import quick_checks, run_checks
 
 PROOFS = {
     "handout": "with all holes open, it builds without warnings, keeps the house rules and scores 0",
@@ -437,16 +436,6 @@ class Bench:
 def build_command(targets: Sequence[str]) -> list[str]:
     """Returns the words after ./tinykv that build `targets`, or everything if there are none."""
     return ["build", *(word for target in targets for word in ("--target", target))]
-
-
-def lay_out(tree: Tree, workspace: Workspace) -> None:
-    """Writes a tree to a folder and removes all other files."""
-    for name in listed(workspace) if workspace.root.exists() else []:
-        if name not in tree:
-            (workspace.root / name).unlink()
-            with contextlib.suppress(OSError):  # CMake asks whether some folders exist.
-                os.removedirs((workspace.root / name).parent)
-    write_tree(tree, workspace.root)
 
 
 def counted(findings: Sequence[str]) -> str:

@@ -13,6 +13,7 @@ import time
 from collections.abc import Collection, Mapping
 from pathlib import Path
 
+from tests.harness import POLL_SECONDS
 from tinykv import holes, setup
 from tinykv.cluster import down, plans, state, up
 from tinykv.cluster.address import Address
@@ -20,9 +21,7 @@ from tinykv.console import GREEN, RED, Failure, Step, colour, say
 from tinykv.ports import HOST, free_ports
 from tinykv.workspace import Workspace, shown
 
-from tests.harness import POLL_SECONDS
 from . import open_classes, tree
-from .check import lay_out
 from .hole_workload import Workload
 from .tree import read_project
 
@@ -39,7 +38,7 @@ def run(workspace: Workspace) -> int:
     records = copy.state / "holes"
     reference = read_project(workspace)
     texts, places = marked(tree.texts_of(reference), records)
-    lay_out(tree.with_texts(reference, texts), copy)
+    tree.lay_out(tree.with_texts(reference, texts), copy)
     store = up.built(copy, state.Cluster(plans.TRANSACTIONS, []), with_scheduler=True)
     return check(copy, store, places, records)
 

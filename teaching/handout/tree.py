@@ -5,6 +5,8 @@ The tree is first built in memory, as a map from paths to files. If it is correc
 
 from __future__ import annotations
 
+import contextlib
+import os
 import posixpath
 import re
 import tomllib
@@ -32,7 +34,7 @@ ABOVE_THE_COURSE = (
 # It also lacks the files that only contributors need. Its README.md and workflows are in EXTRAS.
 FOR_CONTRIBUTORS = (".ci/", ".clang-tidy", ".github/", "CONTRIBUTING.md", "pyproject.toml")
 
-# Of docs/, it has only the files that begin like this. Links to the others become plain text.
+# It has only the files of docs/ that begin like this. Links to the others become plain text.
 PAGES = (
     *("book/", "dashboard.png", "example-config.toml", "glossary.md", "limits.md"),
     *("formats/README.md", "formats/manifest.md", "formats/mvcc.md", "formats/store.md"),
@@ -479,3 +481,13 @@ def write_tree(tree: Mapping[str, File], target: Path) -> int:
             written += 1
         path.chmod(file.mode)
     return written
+
+
+def lay_out(tree: Mapping[str, File], workspace: Workspace) -> None:
+    """Writes a tree to a folder and removes all other files."""
+    for name in listed(workspace) if workspace.root.exists() else []:
+        if name not in tree:
+            (workspace.root / name).unlink()
+            with contextlib.suppress(OSError):  # CMake asks whether some folders exist.
+                os.removedirs((workspace.root / name).parent)
+    write_tree(tree, workspace.root)

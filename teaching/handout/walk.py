@@ -23,7 +23,6 @@ from tinykv.process import capture
 from tinykv.workspace import Workspace, shown
 
 from . import open_classes, tree
-from .check import lay_out
 from .tree import File, Tree
 
 # The archive of release 1.2.0 has the students' files of a solved hand-out in the folder SOLVED.
@@ -71,7 +70,7 @@ class Walk:
         self._reference = tree.read_reference(checkout)
         # The lines that name the owners of the files would make the compiler cache useless.
         begun = tree.plain_tree(self._reference, tree.origin(checkout), course)
-        lay_out(begun, student)
+        tree.lay_out(begun, student)
         self._manifest = points.load(student)
         self._parts = [part.id for part in self._manifest.parts]
         if course.tracks:

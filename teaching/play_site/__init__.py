@@ -1,1 +1,1 @@
-"""./tinykv play --site: builds a playground that needs no server. Its tests are in tests/play."""
+"""./tinykv play --site: builds a playground that needs no server. Tests are in tests/tools/play."""

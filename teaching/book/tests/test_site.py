@@ -160,8 +160,7 @@ class SiteTest(ScratchTest):
         return copy
 
     def offline(self, page: Path) -> dict:
-        flags = ("--host-resolver-rules=MAP * ~NOTFOUND", "--virtual-time-budget=100000")
-        return visit(self, self.root / "profile", page.as_uri(), *flags, "--window-size=500,900")
+        return visit(self, page.as_uri(), width=500)
 
     def test_it_has_no_source_and_no_key(self) -> None:
         files = [path for path in self.site.rglob("*") if path.is_file()]

@@ -271,7 +271,7 @@ class ClassTest(ScratchTest):
             reason: all("td.failed")[0].title,
             foreign: all("img, b").length + all("script").length - 1});</script>"""
         page.write_text(page.read_text().replace("</html>", script))
-        seen = visit(self, self.root / "profile", page.as_uri())
+        seen = visit(self, page.as_uri())
         self.assertEqual(seen["tasks"][0], ["2a-a", "", "1", "1", "0", "1 wrong", "it <works>"])
         self.assertEqual((seen["names"], seen["foreign"]), (["=1+1", "<b>Bo</b>;@x"], 0))
         self.assertIn("<script>alert(2)", seen["reason"])

@@ -14,7 +14,7 @@ stages: [kit, grade]
 
 # The kit works only at the path where it was built, and needs the exact times of its files, which tar keeps.
 default:
-  image: ubuntu:24.04
+  image: ubuntu:26.04
   before_script:
     # Otherwise, a package asks for the time zone, and waits for the answer.
     - export DEBIAN_FRONTEND=noninteractive

@@ -14,7 +14,7 @@ from xml.etree import ElementTree
 from tests.tools.helpers import ScratchTest
 from tinykv.workspace import here
 
-SOURCE = here().root / "graders" / "handout"
+SOURCE = here().root / "teaching/handout/files"
 
 OPEN = 'int Answer() { YourCodeHere("1-answer"); }\n'
 SOLVED = "int Answer() { return 42; }\n"

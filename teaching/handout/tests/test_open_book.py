@@ -16,6 +16,7 @@ BOOK = "docs/book/"
 STAGES = "234"
 COURSE = Course(OPEN, tracks=("engine",), own_engine=True)  # The book recommends --own-engine.
 MISSING = "Names that you do not have"
+NOT_OF_SERVERS = ("benchmarks/", "clients/", "graders/", "teaching/", "tests/", "tools/")
 
 CODE = re.compile(r"`([^`\n]+)`")
 BLOCK = re.compile(r"^```.*?^```", re.MULTILINE | re.DOTALL)
@@ -31,7 +32,7 @@ class Contents:
     def __init__(self, texts: Mapping[str, str]) -> None:
         self.texts = texts
         sources = [name for name in texts if name.endswith((".h", ".cc", ".proto"))]
-        own = [name for name in sources if not name.startswith(("graders/", "tools/"))]
+        own = [name for name in sources if not name.startswith(NOT_OF_SERVERS)]
         code = "\n".join(texts[name] for name in own if "_test" not in name)
         distinct = set(re.sub(r"//.*", "", code).split())
         self.words = set(re.findall(r"\w+", " ".join(distinct)))

@@ -5,7 +5,7 @@ import io
 import unittest
 from unittest import mock
 
-from teaching.handout import show_solution
+from teaching.handout import show_solution, tree
 from tinykv import cli, cpp_text, holes
 from tinykv.console import UsageError
 from tinykv.grade import points

@@ -34,7 +34,7 @@ created. If some servers of a running cluster have died, up restarts them.
 
 From stage 3 on, a scheduler places the regions. It uses the port of --scheduler-listen, and its
 status page is two ports above. The addresses of scheduler 2 are ten ports higher, and so on.
-In stage 4, TiKV's raw clients use the port after that of --scheduler-listen.
+In stage 4 of a checkout, TiKV's raw clients use the port after that of --scheduler-listen.
 """
 
 HELP_OF_ARCHIVE = f"""\
