@@ -14,7 +14,7 @@ NAME = "tinykv-client"
 NEWEST_LIBRARIES = ("grpcio==1.86.1", "protobuf==7.37.1")
 PYTEST = "pytest==9.2.0"
 # The tests run the web service of the manual.
-WEB_LIBRARIES = ("fastapi==0.171.0", "starlette==1.11.2", "httpx2==2.19.0")
+WEB_LIBRARIES = ("fastapi==0.172.0", "starlette==1.11.2", "httpx2==2.19.1")
 
 
 def source(workspace: Workspace) -> Path:
@@ -36,7 +36,7 @@ def wheel(workspace: Workspace, name: str) -> Path:
     folder = install.output(workspace) / f"{name}-wheel"
     shutil.rmtree(folder, ignore_errors=True)
     pip: install.Command = [interpreter_of(workspace, name), "-m", "pip", "wheel", "--no-deps"]
-    install.run([*pip, "--wheel-dir", folder, source(workspace)], workspace.root, downloads=True)
+    install.run([*pip, "--wheel-dir", folder, "."], workspace.root, downloads=True)
     return next(folder.glob("*.whl"))
 
 

@@ -99,7 +99,7 @@ def readme(check: Check) -> None:
     terminal.run(inline(README, 'export PATH="$PWD/build/release/bin:$PATH"'))
     converse(terminal, COINS)
     terminal.run("python3 -m venv ~/venv && . ~/venv/bin/activate")
-    terminal.run(inline(README, "pip install ./clients/python"))
+    terminal.run(inline(README, "pip install ."))
     check.expect("Suzhou" in terminal.follow(PYTHON), "the Python program reads its value")
     terminal.run("deactivate")
     terminal.type(test)

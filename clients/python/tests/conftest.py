@@ -16,7 +16,7 @@ collect_ignore = ["test_package.py"] if HAS_CLIENT else []  # That file starts p
 
 class NeedsClient(pytest.Module):
     def collect(self):
-        pytest.skip("test_package.py runs this file; or: pip install -e clients/python")
+        pytest.skip("test_package.py runs this file; or: pip install -e .")
 
 
 def pytest_pycollect_makemodule(module_path, parent):

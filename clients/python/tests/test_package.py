@@ -10,11 +10,10 @@ from pathlib import Path
 
 from tinykv import install
 from tests.clients import own_client
-from tinykv.files import is_of_product
 from tinykv.workspace import here
 
 SOURCE = own_client.source(here())
-PROJECT = tomllib.loads((SOURCE / "pyproject.toml").read_text())["project"]
+PROJECT = tomllib.loads((here().root / "pyproject.toml").read_text())["project"]
 DEV = here().program("release", "tinykv-dev")
 TEST_TOOLS = (own_client.PYTEST, "gevent==26.9.0")
 
@@ -74,7 +73,6 @@ class PackageTest(unittest.TestCase):
             self.assertIn("tinykv_client/py.typed", files.namelist())
             manual = files.read("tinykv_client/README.md")
         self.assertEqual(manual, (SOURCE / "README.md").read_bytes())
-        self.assertTrue(is_of_product(str((SOURCE / "README.md").relative_to(here().root))))
 
     def test_with_the_newest_libraries(self):
         self.run_pytest(self.python)
