@@ -2,18 +2,23 @@
 
 The measure is the size of the object files. It follows the compile time, but depends neither on the
 speed of the machine nor on the compiler cache. It does depend on the compiler.
+
+Usage, after a complete build: PYTHONPATH=tools python3 -m tests.build_budget
 """
 
 import platform
 import re
 import shutil
+import sys
 from collections.abc import Mapping, Sequence
 
+from tinykv import cli, test
 from tinykv.build import BIN
 from tinykv.console import Failure, say
-from tinykv.gtest_report import FailedCase, Tally
+from tinykv.grade import points
+from tinykv.gtest_report import FailedCase, Tally, show
 from tinykv.process import capture
-from tinykv.workspace import Workspace
+from tinykv.workspace import Workspace, here
 
 # The budgets are in MiB. They protect a user's first minutes, and must not shape the code. If a
 # good design needs more, raise the budget, and say in the commit how many seconds that costs. Only
@@ -27,14 +32,22 @@ NAMED_OBJECTS = 3
 STAGE_OF_OBJECT = re.compile(r"(?:graders/)?stage(\d)")
 
 
+def main() -> int:
+    """Checks the release build of this checkout, and returns the exit status."""
+    total = check(here(), [*test.quick_targets(here()), "tinykv-soak-load"])
+    total.add(check_waste(here(), [part.program for part in points.load(here()).parts]))
+    show(total)
+    return 1 if total.failed else 0
+
+
 def check(workspace: Workspace, test_targets: Sequence[str]) -> Tally:
     """Compares the release build with the budgets. REQUIRES: it is complete."""
     compiler = compiler_of(workspace)
     if compiler not in BUDGETS:
         return Tally(skipped=[f"build budget: there is none for {compiler}"])
     up = objects_of(workspace, list(BIN.values()))
-    test = objects_of(workspace, test_targets)
-    after_up = {name: size for name, size in test.items() if name not in up}
+    tests = objects_of(workspace, test_targets)
+    after_up = {name: size for name, size in tests.items() if name not in up}
     builds = {"up": up, "test": after_up, "grade 1": objects_of(workspace, ["grade-1"])}
     total = Tally()
     for command, budget in BUDGETS[compiler].items():
@@ -90,3 +103,7 @@ def compiler_of(workspace: Workspace) -> str:
     text = max(files, key=lambda file: file.stat().st_mtime).read_text(encoding="utf-8")
     name, major = re.findall(r'set\(CMAKE_CXX_COMPILER_(?:ID|VERSION) "(\w+)', text)
     return f"{name} {major} on {platform.machine()}"
+
+
+if __name__ == "__main__":
+    sys.exit(cli.exit_status_of(main))

@@ -219,6 +219,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     parser.epilog = "\n".join(["clients:", *lines])
     parser.add_argument("names", nargs="*", metavar="NAME", type=known, help="see below")
     parser.add_argument("--all", action="store_true", help="test all clients")
+    parser.add_argument("--strict", action="store_true", help="also fail if a test is skipped")
     add_programs_flag(parser)
     solution.add_flag(workspace, parser)
     parser.add_argument("--drivers", type=json.loads, help=argparse.SUPPRESS)  # See in_sandbox().
@@ -229,7 +230,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         parser.error("use either --solution or --programs")
     names = options.names or [n for n, client in CLIENTS.items() if client.by_default or options.all]
     if solution.needs_sandbox(options):
-        return in_sandbox(workspace, options.solution, names)
+        return in_sandbox(workspace, options.solution, names, ["--strict"] * options.strict)
     PREINSTALLED.update(options.drivers or {})
     tree = solution.prepared(workspace, options.solution)
     programs = find_programs(tree, options.programs, PROGRAMS)
@@ -237,10 +238,10 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         verdict for name in names for verdict in test_client(workspace, programs, name)
     )
     say(", ".join(f"{verdicts[verdict]} {verdict}" for verdict in (PASSED, FAILED, SKIPPED)))
-    return 1 if verdicts[FAILED] else 0
+    return 1 if verdicts[FAILED] or (options.strict and verdicts[SKIPPED]) else 0
 
 
-def in_sandbox(workspace: Workspace, code: str, names: Sequence[str]) -> int:
+def in_sandbox(workspace: Workspace, code: str, names: Sequence[str], flags: Sequence[str]) -> int:
     """Installs the clients, which needs the network, and runs their tests in a sandbox."""
     tree = solution.prepared(workspace, code)
     drivers: dict[str, list[str] | str] = {}
@@ -253,10 +254,10 @@ def in_sandbox(workspace: Workspace, code: str, names: Sequence[str]) -> int:
             drivers[name] = str(reason)
             continue
         path = Path(shutil.which(program) or program)
-        drivers[name] = [str(path), *(one.replace(f"{workspace.tools}/", "tools/") for one in rest)]
+        drivers[name] = [str(path), *(one.replace(f"{workspace.root}/tests/", "tests/") for one in rest)]
         # Python and Java need these folders of their installation.
         readable += [path, *(path.resolve().parents[1] / folder for folder in ("lib", "conf"))]
-    words = ["./tinykv", "clients", *names, "--drivers", json.dumps(drivers)]
+    words = ["./tinykv", "clients", *names, *flags, "--drivers", json.dumps(drivers)]
     return sandboxed.run(workspace, tree.root, words, readable)
 
 
@@ -282,10 +283,7 @@ def test_client(workspace: Workspace, programs: Path, name: str) -> list[str]:
     tests = list(client.tests)
     if PREINSTALLED:  # The examples download their clients, and a sandbox has no network.
         tests = [test for test in tests if test.name not in examples.DOCUMENTS]
-    if workspace.is_handout:  # Only the product runs the examples, and has a raw port.
-        page = "docs/use/tikv-clients.md"
-        tests = [test for test in tests if examples.DOCUMENTS.get(test.name) != page]
-    elif client.needs_raw_port:
+    if client.needs_raw_port:
         tests += [at_raw_port(test) for test in tests if test.mode == "raw"]
     try:
         with Step(f"installing {name}"):

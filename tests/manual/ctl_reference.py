@@ -13,7 +13,7 @@ from tinykv.workspace import here
 
 PAGE = here().root / "docs/reference/commands.md"
 PROGRAM = here().program("release", "tinykv-ctl")
-UPDATE = "cd tools && python3 -m tests.manual.ctl_reference"
+UPDATE = "PYTHONPATH=tools python3 -m tests.manual.ctl_reference"
 
 INTRODUCTION = f"""\
 # Reference of tinykv-ctl

@@ -3,6 +3,7 @@
 import sys
 
 from tinykv import install
+from tests.checks import python_tests
 from tests.lint import new_files
 from tests.clients import own_client
 from tests.tools.helpers import ScratchTest
@@ -13,7 +14,7 @@ PINS = [
     *("--requirement", here().root / "teaching/book/requirements.txt"),
     *new_files.PYTHON_TOOLS,
     *own_client.NEWEST_LIBRARIES,
-    own_client.PYTEST,
+    *python_tests.PACKAGES,
     *own_client.WEB_LIBRARIES,
     *install.PYTHON_PACKAGES["tikv-python"],
 ]
@@ -27,6 +28,7 @@ class PinsTest(ScratchTest):
     def test_each_pinned_package_has_a_wheel_for_its_python(self):
         pip = ["venv/bin/pip", "download", "--no-deps", "--only-binary", ":all:"]
         pip += ["--platform", "manylinux2014_x86_64", "--platform", "manylinux_2_28_x86_64"]
+        pip += ["--platform", "manylinux1_x86_64"]
         try:
             install.python_toolchain("pip")
             install.run([sys.executable, "-m", "venv", "venv"], self.root)

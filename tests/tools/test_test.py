@@ -9,8 +9,7 @@ import subprocess
 from pathlib import Path
 from unittest import mock
 
-from tinykv import check_runner, gtest_report, test
-from tinykv.check_runner import Check
+from tinykv import gtest_report, test
 from tinykv.console import Failure
 from tinykv.flags import Parser
 from tinykv.grade.result import Report, TaskResult
@@ -93,13 +92,6 @@ enable_testing()
 GOOD = f"""#!/bin/sh
 printf '%s' '{PASSING}' > "${{GTEST_OUTPUT#xml:}}good.xml"
 """
-MODULE = """
-import unittest
-class Test(unittest.TestCase):
-    def test_passes(self): pass
-    def test_fails(self): self.fail("on purpose")
-    def test_skips(self): self.skipTest("no reason")
-"""
 
 
 class CtestTest(ScratchTest):
@@ -130,6 +122,11 @@ class CtestTest(ScratchTest):
         self.assertEqual(set(messages), {"crash", "absent"})
         self.assertIn("going down", messages["crash"])
 
+    def test_a_program_that_does_not_end_is_a_failed_case(self) -> None:
+        self.program("endless", "#!/bin/sh\nexec sleep 1000\n")
+        with mock.patch.object(test, "PROGRAM_SECONDS_MAX", 1):
+            self.assertIn("Timeout", self.run_programs("endless").failed[0].message)
+
     def test_reports_of_an_earlier_run_do_not_count(self) -> None:
         self.program("good", GOOD)
         self.run_programs("good")
@@ -143,9 +140,12 @@ class CtestTest(ScratchTest):
         self.program("crash", "#!/bin/sh\nexit 3\n")
         counted = self.run_programs("good", "great", "plain", "crash", labels=("g", "p"))
         self.assertEqual(str(counted), "3 passed, 0 failed")
-        with mock.patch("tinykv.build.configure"):
+        with mock.patch("tinykv.build.configure"), contextlib.redirect_stdout(io.StringIO()):
             programs = test.programs_with(self.workspace, "release", ["p", "g"])
             self.assertEqual(programs, ["plain", "good", "great"])
+            self.assertEqual(test.programs_with(self.workspace, "release", "pg", "g"), ["plain"])
+            counted = test.run_programs(self.workspace, "release", "cp", skipped="c")
+            self.assertEqual(str(counted), "1 passed, 0 failed")
             with self.assertRaisesRegex(Failure, r"no test has the label x \(labels: c, g, p\)"):
                 test.programs_with(self.workspace, "release", ["x"])
 
@@ -158,40 +158,6 @@ class CtestTest(ScratchTest):
             self.assertEqual(test.programs_with(self.workspace, "release", ["n"]), ["new"])
 
 
-class RunnerTest(ScratchTest):
-    def run_checks(self, *checks: Check, in_background: bool = False) -> Tally:
-        with contextlib.redirect_stdout(io.StringIO()):
-            with check_runner.started(checks, in_background=in_background) as wait:
-                return wait()
-
-    def shell(self, name: str, script: str, limit_seconds: float = 600) -> Check:
-        return Check(name, ["sh", "-c", script], self.root, self.root, limit_seconds)
-
-    def test_a_program_that_does_not_end_is_a_failed_case(self) -> None:
-        counted = self.run_checks(self.shell("endless", "exec sleep 1000", limit_seconds=0))
-        self.assertIn("it did not end within", counted.failed[0].message)
-
-    def test_a_check_in_the_background_has_the_lowest_priority(self) -> None:
-        counted = self.run_checks(self.shell("nice", 'test "$(nice)" = 19'), in_background=True)
-        self.assertEqual(str(counted), "1 passed, 0 failed")
-
-    def test_each_check_records_its_times(self) -> None:
-        with mock.patch("tinykv.timing.FILE", str(self.root / "times")):
-            self.run_checks(self.shell("quick one", "true"))
-        self.assertRegex((self.root / "times").read_text(), r"^check\t\d+\t0\tquick one\n$")
-
-    def test_the_cases_of_python_modules_are_counted(self) -> None:
-        (self.root / "tinykv").symlink_to(Path(test.__file__).parent)
-        self.file("mixed.py", MODULE)
-        self.file("dies.py", "import os\nos._exit(3)\n")
-        self.file("broken.py", "import missing\n")
-        names = ("mixed", "dies", "broken")
-        counted = self.run_checks(*(check_runner.module_check(n, self.root, self.root) for n in names))
-        self.assertEqual((counted.passed, len(counted.skipped)), (1, 1))
-        for case, text in zip(counted.failed, ("on purpose", "status 3", "missing"), strict=True):
-            self.assertIn(text, case.message)
-
-
 class RunTest(ScratchTest):
     def run_with(self, tally: Tally) -> tuple[int, str]:
         """Runs the whole command, but replaces everything except the counting."""
@@ -200,7 +166,7 @@ class RunTest(ScratchTest):
             patches.enter_context(mock.patch("tinykv.build.build"))
             patches.enter_context(mock.patch("tinykv.test.run_programs", return_value=tally))
             text = patches.enter_context(contextlib.redirect_stdout(io.StringIO()))
-            return test.run(self.workspace, "debug"), text.getvalue()
+            return test.command(self.workspace, Parser(), ["--preset", "debug"]), text.getvalue()
 
     def test_the_last_line_is_the_count(self) -> None:
         code, text = self.run_with(Tally(passed=3))
@@ -217,7 +183,7 @@ class RunTest(ScratchTest):
         self.assertEqual((code, text.splitlines()[-1]), (1, "0 passed, 1 failed"))
 
     def checks_of(self, *flags: str) -> list[str]:
-        """Runs the command in a checkout, and returns what it builds and checks."""
+        """Runs the command of the course, and returns what it builds and checks."""
         done = []
 
         def check(name):
@@ -229,13 +195,9 @@ class RunTest(ScratchTest):
 
         labels = {"quick": ["unit_test"], "slow": ["server_test"]}
         with contextlib.ExitStack() as patches:
-            for name in ("run_programs", "run_graders", "run_soak", "run_lint", "run_slow_tests"):
+            for name in ("run_programs", "run_graders"):
                 patches.enter_context(mock.patch(f"tinykv.test.{name}", check(name)))
             patches.enter_context(mock.patch("tinykv.build.build", check("build")))
-            patches.enter_context(mock.patch("teaching.handout.walk.run", check("walk")))
-            for name in ("check", "check_waste"):
-                target = f"tests.build_budget.{name}"
-                patches.enter_context(mock.patch(target, check(name)))
             patches.enter_context(mock.patch("tinykv.test.programs_by_label", return_value=labels))
             patches.enter_context(mock.patch("tinykv.grade.points.load"))
             patches.enter_context(mock.patch("tinykv.setup.ensure"))
@@ -245,17 +207,10 @@ class RunTest(ScratchTest):
 
     def test_the_quick_and_the_slow_checks_are_all_checks_and_share_none(self) -> None:
         quick, slow = self.checks_of(), self.checks_of("--slow")
-        but_first_seeds = [one for one in quick if "first_seeds" not in one]
-        self.assertEqual(len(but_first_seeds), len(quick) - 1)
-        self.assertEqual(but_first_seeds + slow, self.checks_of("--all"))
+        self.assertEqual(quick + slow, self.checks_of("--all"))
         self.assertEqual(set(quick) & set(slow), set())
         self.assertIn("unit_test", quick[0])
         self.assertNotIn("server_test", " ".join(quick))
-
-    def test_the_quick_checks_run_a_tenth_of_the_seeds(self) -> None:
-        for count, quick in ((1, 1), (9, 1), (25, 2), (2000, 200)):
-            seeds = range(1, count + 1)
-            self.assertEqual(len(test.first_seeds(seeds)), quick)
 
     def test_graded_tasks_are_cases_too(self) -> None:
         tasks = [

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import unittest
@@ -11,7 +12,7 @@ from tinykv import install
 from tests.clients import own_client
 from tools.packaging.package import debs
 from tests.tools.helpers import ScratchTest
-from tinykv.test import module_checks
+from tinykv.files import listed
 from tinykv.workspace import here
 
 ROOT = here().root
@@ -109,11 +110,8 @@ class PytestTest(ScratchTest):
         self.pytest = [python.with_name("pytest"), "-q", "-p", "no:cacheprovider"]
 
     def test_it_finds_all_tests_and_runs_them_from_any_folder(self) -> None:
-        modules = [check.name for check in module_checks(here(), self.root)]
-        wanted = unittest.TestLoader().loadTestsFromNames(modules).countTestCases()
-        for folder in (ROOT, here().tools):
-            file = (here().tools / "tests/test_holes.py").relative_to(folder)
-            found = run(*self.pytest, "--collect-only", cwd=folder)
-            self.assertIn(f"\n{wanted} tests collected", found)
-            self.assertIn("pip install -e clients/python", found)
-            self.assertIn(" passed", run(*self.pytest, file, cwd=folder))
+        files = [name for name in listed(here()) if re.search(r"/test_\w+\.py$", name)]
+        found = run(*self.pytest, "--collect-only")
+        self.assertCountEqual(set(re.findall(r"(?m)^(\S+\.py)::", found)), files)
+        self.assertIn("pip install -e .", found)
+        self.assertIn(" passed", run(*self.pytest, "test_holes.py", cwd=ROOT / "tests/tools"))

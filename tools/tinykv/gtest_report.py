@@ -62,6 +62,16 @@ class Program:
     output: str
 
 
+def programs_of(summary: Path) -> list[Program]:
+    """Parses the file that ctest writes with --output-junit."""
+    programs = []
+    for case in ElementTree.parse(summary).iter("testcase"):
+        reasons = [one.get("message", "") for one in case if one.tag in ("failure", "skipped")]
+        passed, output = case.get("status") == "run", case.findtext("system-out", "")
+        programs.append(Program(case.attrib["name"], passed, " ".join(reasons), output))
+    return programs
+
+
 def tally(ran: Iterable[Program], results: Path) -> Tally:
     """Counts the cases of all programs. `results` contains only the reports of this run."""
     total = Tally()

@@ -149,6 +149,16 @@ def virtual_environment(venv: Path, package: str) -> Path:
     return interpreter
 
 
+def tools_from_pypi(workspace: Workspace, name: str, pins: Sequence[str]) -> Path:
+    """Installs packages in a virtual environment, and returns its interpreter. Errors: Failure."""
+    try:
+        interpreter = virtual_environment(workspace.build("python") / name, name)
+        run([interpreter, "-m", "pip", "install", *pins], workspace.root, downloads=True)
+    except Unavailable as error:
+        raise Failure(f"cannot install {', '.join(pins)}: {error}") from error
+    return interpreter
+
+
 def python(workspace: Workspace, package: str) -> Command:
     """Installs a package from PyPI, and returns the command of its driver."""
     interpreter = virtual_environment(output(workspace) / package, package)

@@ -1,7 +1,7 @@
 """Goes through a term with 20 submissions, as docs/teach/marks.md describes it.
 
 The graders are a stand-in. This command uses those of stage 1 instead, and compiles them:
-    cd tools && TINYKV_REAL_TERM=1 python3 -m unittest teaching.grade_class.tests.test_term
+    ./tinykv check-all term
 """
 
 import os

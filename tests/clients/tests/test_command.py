@@ -16,7 +16,7 @@ from tinykv.workspace import here
 class Verdicts(ScratchTest):
     """Runs the command with a client whose installation fails."""
 
-    def run_with(self, output: str, downloads: bool) -> tuple[int, list[str]]:
+    def run_with(self, output: str, downloads: bool, *flags: str) -> tuple[int, list[str]]:
         """Returns the exit status and the output of the command."""
         for name in arena.PROGRAMS:
             self.program(name, "")
@@ -28,7 +28,7 @@ class Verdicts(ScratchTest):
         )
         printed = io.StringIO()
         with mock.patch.dict(command.CLIENTS, fake=client), contextlib.redirect_stdout(printed):
-            words = ["clients", "fake", "--programs", str(tool.parent)]
+            words = ["clients", "fake", "--programs", str(tool.parent), *flags]
             return cli.dispatch(self.workspace, words), printed.getvalue().splitlines()
 
     def test_an_unreachable_registry_skips_the_tests(self) -> None:
@@ -37,10 +37,8 @@ class Verdicts(ScratchTest):
         self.assertIn("skipped fake: a registry cannot be reached: dial tcp: no such host", lines)
         self.assertEqual(lines[-1], "0 passed, 0 failed, 3 skipped")
 
-    def test_a_handout_is_not_asked_for_a_raw_port(self) -> None:
-        with mock.patch.object(type(self.workspace), "is_handout", True):
-            _, lines = self.run_with("dial tcp: no such host", downloads=True)
-        self.assertEqual(lines[-1], "0 passed, 0 failed, 2 skipped")
+    def test_with_strict_a_skipped_test_fails_the_command(self) -> None:
+        self.assertEqual(self.run_with("no such host", True, "--strict")[0], 1)
 
     def test_a_missing_package_is_a_failure(self) -> None:
         status, lines = self.run_with("404 Not Found", downloads=True)
@@ -61,7 +59,6 @@ class Verdicts(ScratchTest):
             self.assertRaisesRegex(UsageError, message, cli.dispatch, self.workspace, words)
 
 
-@unittest.skipIf(here().is_handout, "a hand-out lacks docs/examples")
 class Examples(unittest.TestCase):
     """Reads the documents of this tree."""
 

@@ -2,12 +2,12 @@
 
 import contextlib
 import io
-import re
 import tempfile
 import unittest
 from pathlib import Path
 from unittest import mock
 
+from tests.checks import table
 from tests.manual import command, host, pages
 from tests.manual.check import Check, Scenario, Skipped
 from tests.manual.pages import Block, Command
@@ -27,7 +27,7 @@ class CoverageTest(unittest.TestCase):
     def test_each_block_is_run_or_left_out_with_a_reason(self):
         for page in PAGES:
             self.assertTrue(Block(page).commands(), page)
-            self.assertEqual(forgotten(page), [], f"{page}: see check_manual/scenarios.py")
+            self.assertEqual(forgotten(page), [], f"{page}: see tests/manual/scenarios.py")
         self.assertTrue(all(LEFT_OUT.values()))
 
     def test_a_new_block_is_noticed(self):
@@ -36,11 +36,10 @@ class CoverageTest(unittest.TestCase):
             with mock.patch.object(pages, "text_of", return_value=text):
                 self.assertEqual(forgotten("README.md"), [f"{line}\n"])
 
-    def test_each_scenario_runs_every_night(self):
-        workflow = pages.text_of(".github/workflows/nightly.yml")
-        jobs = re.findall(r"\{scenarios: ([\w -]+), debian: (\d+)\}", workflow)
-        runs = [run for names, debian in jobs for run in command.chosen(names.split(), int(debian))]
-        self.assertCountEqual(runs, command.chosen([], None))
+    def test_each_scenario_is_in_a_long_check(self):
+        jobs = [(names.split(), debian) for debian, all_ in table.MANUAL.items() for names in all_]
+        runs = [run for names, debian in jobs for run in command.chosen(names, debian)]
+        self.assertCountEqual(runs, command.chosen([one.name for one in SCENARIOS], None))
 
 
 class PagesTest(unittest.TestCase):

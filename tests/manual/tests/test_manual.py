@@ -39,7 +39,7 @@ class ManualTest(unittest.TestCase):
         dead = [
             f"{page}: {path.name}#{anchor}"
             for page in PAGES
-            if not page.startswith("graders/")  # Some of these pages move in a hand-out.
+            if not page.startswith("teaching/handout/files/")  # These move in a hand-out.
             if not page.startswith("docs/book/zh/")  # These may be stale.
             for path, anchor in links_of(page)
             if not path.exists() or (anchor and anchor not in anchors_of(path))

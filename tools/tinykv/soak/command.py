@@ -199,23 +199,6 @@ def run_short(workspace: Workspace) -> Outcome:
     return build_and_run(workspace, options)
 
 
-def run_once(workspace: Workspace) -> Outcome:
-    """Injects each fault once, for ./tinykv test --all. The load is low, for busy machines."""
-    network = best_network()
-    # A test of its own runs transactions on real servers (load_generator/bank_test.cc).
-    stage = min(newest(workspace, network), plans.TRANSACTIONS - 1)
-    # From stage 3 on, some faults repeat others, and are left out to save time. Each store leads
-    # some regions and follows in others, so the faults of a follower are like those of a leader. An
-    # isolated server is as silent as a paused one.
-    repeated = () if stage == 2 else ("follower", "isolate")
-    # The faults that wait for doctor are long, and are left to the nightly runs.
-    short = [fault.name for fault in FAULTS if not fault.needs_doctor]
-    only = [name for name in short if not any(word in name for word in repeated)]
-    if stage == newest(workspace, network):
-        only = [name for name in only if name not in FEW_FAULTS]  # run_short() has these.
-    return build_and_run(workspace, Options(stage=stage, network=network, rate=300, only=only))
-
-
 def build_and_run(workspace: Workspace, options: Options) -> Outcome:
     """Builds the programs and runs the soak."""
     schedulers = [scheduled.PROGRAM] if options.stage > 2 else []

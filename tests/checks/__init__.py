@@ -1,0 +1,1 @@
+"""Lists all checks of the project, and runs them: ./tinykv test and ./tinykv check-all."""

@@ -1,0 +1,1 @@
+"""Tests the runner of the checks, and their list."""
