@@ -1,4 +1,4 @@
-"""Runs the checks of ./tinykv lint: the house rules, clang-format and clang-tidy."""
+"""Runs the checks of ./tinykv lint: the house rules and clang-format."""
 
 from __future__ import annotations
 
@@ -7,13 +7,15 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import PurePosixPath
 
-from tinykv.console import GREEN, RED, Failure, Step, colour, say
+from tinykv.console import GREEN, RED, Failure, colour, say
 from tinykv.files import listed
 from tinykv.gtest_report import FailedCase, Tally
 from tinykv.process import capture
+from tinykv.solution import SECOND_SOLUTIONS
 from tinykv.text import read_text
 from tinykv.workspace import Workspace
-from . import clang_tidy, rules
+
+from . import imports, rules
 from .source import Source
 
 CLANG_FORMAT = "clang-format-16"
@@ -57,25 +59,20 @@ def quick_checks(workspace: Workspace) -> list[Check]:
         return lambda: list(rule.check(workspace.root, read))
 
     house = [Check(rule.name, findings_of(rule)) for rule in rules.RULES]
-    if not workspace.is_handout:
-        from tests.lint.import_cycles import cycles  # Hand-outs lack this module.
-
-        house.append(Check("Python's imports have no cycle", lambda: cycles(workspace.root)))
+    house += [
+        Check("Python's imports have no cycle", lambda: imports.cycles(workspace)),
+        Check("the course imports nothing from above", lambda: imports.upwards(workspace)),
+    ]
     return [
         *house,
         Check("formatting", lambda: clang_format(workspace, files), CLANG_FORMAT),
     ]
 
 
-def slow_checks(workspace: Workspace) -> list[Check]:
-    """Returns clang-tidy, which takes minutes in a new tree."""
-    files = sources(workspace)
-    return [Check("clang-tidy", lambda: analyse(workspace, files), clang_tidy.CLANG_TIDY)]
-
-
 def sources(workspace: Workspace) -> list[str]:
-    """Returns all C++ files of the project, relative to its root."""
-    return [name for name in listed(workspace, [".h", ".cc"]) if (workspace.root / name).is_file()]
+    """Returns all C++ files of the project, except second solutions, which stand for students'."""
+    names = [n for n in listed(workspace, [".h", ".cc"]) if not n.startswith(SECOND_SOLUTIONS)]
+    return [name for name in names if (workspace.root / name).is_file()]
 
 
 def fix_format(workspace: Workspace) -> None:
@@ -100,12 +97,3 @@ def clang_format(workspace: Workspace, files: list[str]) -> list[str]:
             finding = f"{path}:{number}: wrong format; run ./tinykv lint --fix"
             first.setdefault(path, finding)
     return list(first.values()) or [output]
-
-
-def analyse(workspace: Workspace, files: list[str], only_these: bool = False) -> list[str]:
-    """Runs clang-tidy on the files. With `only_these`, ignores findings in all other files."""
-    wanted = [workspace.root / file for file in files]
-    with Step("clang-tidy") as step:
-        outcome = clang_tidy.analyse(workspace, wanted, step.progress, only_these)
-        step.result(f"{outcome.analysed} files read, {outcome.unchanged} unchanged")
-    return outcome.findings

@@ -1,51 +1,30 @@
-"""./tinykv lint: checks the formatting and the house rules, and runs clang-tidy."""
+"""./tinykv lint: checks the house rules and the formatting, and runs linters on new files."""
 
 from __future__ import annotations
 
-import argparse
 from collections.abc import Sequence
 
-from tinykv import build, packages, setup
-from tinykv.console import say
+from tinykv import setup
 from tinykv.flags import Parser
-from tinykv.timing import STAGE, timed
+from tinykv.gtest_report import show
 from tinykv.workspace import Workspace
-from .checks import Check, fix_format, quick_checks, run_checks, slow_checks
+
+from . import new_files
+from .checks import fix_format, quick_checks, run_checks
 
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv lint with the flags in `words`."""
-    add_flags(parser)
-    prepare(workspace, parser.parse(words))
-    return run(workspace, all_checks(workspace))
-
-
-def add_flags(parser: Parser) -> None:
-    """Adds the flags that a hand-out has."""
     parser.add_argument("--fix", action="store_true", help="run clang-format on all files first")
-
-
-def prepare(workspace: Workspace, options: argparse.Namespace) -> None:
-    """Installs the linters. With --fix, formats all files."""
-    setup.ensure(packages.BUILD)
+    about = f"run only ruff, mypy and clang-tidy, which read the files after {new_files.RELEASE}"
+    parser.add_argument("--new", action="store_true", help=about)
+    about = "also give clang-tidy the new files that have passed before"
+    parser.add_argument("--unchanged", action="store_true", help=about)
+    options = parser.parse(words)
     setup.ensure_linters()
     if options.fix:
         fix_format(workspace)
-
-
-def all_checks(workspace: Workspace) -> list[Check]:
-    """Returns the checks of the whole tree."""
-    return [*quick_checks(workspace), *slow_checks(workspace)]
-
-
-def run(workspace: Workspace, checks: list[Check]) -> int:
-    """Runs the checks, and prints their findings. Returns the exit status."""
-    with timed(STAGE, "lint"):
-        build.prepare_editor(workspace)  # clang-tidy needs the same files as an editor.
-        total = run_checks(checks)
-    for case in total.failed:
-        say(case.message)
-    for reason in total.skipped:
-        say(f"skipped: {reason}")
-    say(f"{total}")
+    house = [] if options.new else quick_checks(workspace)
+    total = run_checks([*house, *new_files.checks(workspace, rereads=options.unchanged)])
+    show(total)
     return 1 if total.failed else 0

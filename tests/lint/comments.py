@@ -15,7 +15,10 @@ from tinykv.workspace import Workspace
 
 # The folders whose comments follow the rule. Add each folder after rewriting its comments.
 CLEAN_FOLDERS = (
+    "benchmarks",
+    "clients",
     "common",
+    "database",
     "graders",
     "lsm",
     "project",
@@ -23,6 +26,8 @@ CLEAN_FOLDERS = (
     "stage1-standalone",
     "stage2-raftkv",
     "stage3-multiraft",
+    "teaching",
+    "tests",
     "tools",
 )
 

@@ -1,36 +1,39 @@
 """Checks the files that were added after the commit RELEASE: ./tinykv lint --new.
 
-Python files get ruff, and all but tests get mypy. C++ files get clang-tidy, but only if they differ
-from the commit CLEAN, because it is slow. Older files are exempt, also after a move.
+Python files get ruff, and all but tests get mypy. C++ files get clang-tidy, but only if their code
+is not known as clean, because it is slow. Older files are exempt, also after a move.
 """
 
+import hashlib
+import io
 import re
+import subprocess
+import tarfile
 from collections.abc import Sequence
 from functools import partial
-from pathlib import Path
 
-from tinykv.console import Failure
+from tinykv import build, cpp_text, install
+from tinykv.console import Failure, Step
 from tinykv.files import cache_folder, listed
-from tinykv.flags import Parser
 from tinykv.git import git
-from tests.lint import command as lint
-from tests.lint.checks import Check, analyse
-from tests.lint.clang_tidy import CLANG_TIDY
 from tinykv.process import capture
+from tinykv.text import read_text
 from tinykv.workspace import Workspace
 
-from tinykv import install
 from tests.clients import own_client
+
+from . import clang_tidy
+from .checks import Check, sources
+from .imports import TESTS, module_of
 
 # This does not move with later releases, so that a file that has passed the checks keeps them.
 RELEASE = "30b629e"
 
 # ./tinykv lint --new has passed at this commit. docs/internals/testing.md says when to move it.
-CLEAN = "38c547d4"
+CLEAN = "6b3886a5"
 
-# These files have the checks, the version and the flags of clang-tidy. If one differs from CLEAN,
-# any file may have a new finding.
-SETTINGS = {".clang-tidy", "tests/lint/clang_tidy.py"}
+# If this file differs from that of CLEAN in more than comments, any file may have a new finding.
+SETTINGS = ".clang-tidy"
 
 PYTHON_TOOLS = (
     *("ruff==0.17.9", "mypy==2.5.0"),
@@ -38,29 +41,77 @@ PYTHON_TOOLS = (
     *("types-grpcio==1.86.1.20261226", "types-protobuf==7.37.0.20261227", own_client.PYTEST),
 )
 
-# Tests are in folders such as tests/ and cluster_tests/.
-TESTS = re.compile(r"[/_]tests/")
 
-# The full names of modules begin in these folders. Users install the second one by itself.
-MYPYPATH = "tools:clients/python"
-
-
-def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
-    """Runs ./tinykv lint in a checkout, where it also has --new."""
-    lint.add_flags(parser)
-    about = f"run only clang-tidy, ruff and mypy, on the files added after {RELEASE}"
-    parser.add_argument("--new", action="store_true", help=about)
-    about = f"with --new: also give clang-tidy the files that are the same as in {CLEAN}"
-    parser.add_argument("--unchanged", action="store_true", help=about)
-    options = parser.parse(words)
-    if options.unchanged and not options.new:
-        parser.error("--unchanged needs --new")
-    lint.prepare(workspace, options)
-    if not options.new:
-        return lint.run(workspace, lint.all_checks(workspace))
+def checks(workspace: Workspace, *, rereads: bool) -> list[Check]:
+    """Returns the checks of the new files. With `rereads`, no C++ file is known as clean."""
     added = added_since(workspace, RELEASE)
-    changed = added if options.unchanged else not_known_as_clean(workspace, added, CLEAN)
-    return lint.run(workspace, checks_of(workspace, added, changed))
+    cpp = sorted(set(added) & set(sources(workspace)))
+    python = [name for name in added if name.endswith(".py")]
+    # mypy would call the files of tools/packaging/ packaging.*, so it gets the names of modules.
+    modules = [module_of(name) for name in python if not TESTS.match(name)]
+    modules = [f"--module={name.removesuffix('.__init__')}" for name in modules]
+    ruff = ["ruff", "check", f"--cache-dir={cache_folder() / 'ruff'}"]
+    mypy = ["mypy", f"--cache-dir={cache_folder() / 'mypy'}"]
+    return [
+        Check("ruff", lambda: run_python_tool(workspace, ruff, python)),
+        Check("mypy", lambda: run_python_tool(workspace, mypy, modules)),
+        Check("clang-tidy", lambda: analyse(workspace, cpp, rereads), clang_tidy.CLANG_TIDY),
+    ]
+
+
+def run_python_tool(workspace: Workspace, command: list[str], inputs: list[str]) -> list[str]:
+    """Runs one of PYTHON_TOOLS. Returns its output if it has findings."""
+    if not inputs:
+        return []
+    python = install.tools_from_pypi(workspace, "linters", PYTHON_TOOLS)
+    status, output = capture([python, "-m", *command, *inputs], cwd=workspace.root)
+    return [output] if status != 0 else []
+
+
+def analyse(workspace: Workspace, names: Sequence[str], rereads: bool) -> list[str]:
+    """Returns the findings of clang-tidy. Remembers the other files for all checkouts."""
+    settings = read_text(workspace.root / SETTINGS, "replace")
+    digests = {name: digest_of(read_text(workspace.root / name, "replace"), settings) for name in names}
+    memory = cache_folder() / f"{clang_tidy.CLANG_TIDY}.txt"
+    if not rereads:
+        clean = digests_at(workspace, CLEAN)
+        clean.update(memory.read_text(encoding="ascii").split() if memory.exists() else ())
+        digests = {name: digest for name, digest in digests.items() if digest not in clean}
+    if not digests:
+        return []
+    build.prepare_editor(workspace)  # clang-tidy needs the same files as an editor.
+    with Step(f"clang-tidy on {len(digests)} files") as step:
+        findings = clang_tidy.analyse(workspace, digests, step.progress)
+    # An error of the compiler hides other findings, and may be in another file than its cause.
+    if not any("[clang-diagnostic-error]" in finding for finding in findings):
+        faulty = {finding.partition(":")[0] for finding in findings}
+        memory.parent.mkdir(parents=True, exist_ok=True)
+        with memory.open("a", encoding="ascii") as file:
+            file.writelines(f"{digest}\n" for name, digest in digests.items() if name not in faulty)
+    return findings
+
+
+def digest_of(text: str, settings: str) -> str:
+    """Returns a digest of C++ code and of SETTINGS. Includes, comments and spaces do not count."""
+
+    def without_comment(match: re.Match[str]) -> str:
+        return "" if match[0].startswith("/") and "NOLINT" not in match[0] else match[0]
+
+    code = re.sub(r"(?m)^#include .*", "", cpp_text.LITERAL.sub(without_comment, text))
+    words = [*re.sub(r"(?m)^ *#.*", "", settings).split(), *code.split()]
+    return hashlib.sha256("".join(words).encode()).hexdigest()
+
+
+def digests_at(workspace: Workspace, commit: str) -> set[str]:
+    """Returns the digests of the C++ files of a commit, or none if it is lost, as by a rebase."""
+    if git(workspace.root, "cat-file", "-e", f"{commit}^{{commit}}").returncode != 0:
+        return set()
+    archive = subprocess.check_output(["git", "archive", commit], cwd=workspace.root)
+    with tarfile.open(fileobj=io.BytesIO(archive)) as tar:
+        files = {one.name: tar.extractfile(one) for one in tar if one.isfile()}
+        texts = {name: file.read().decode(errors="replace") for name, file in files.items() if file}
+    code = [text for name, text in texts.items() if name.endswith((".h", ".cc"))]
+    return {digest_of(text, texts[SETTINGS]) for text in code}
 
 
 def ask_git(workspace: Workspace, *command: str) -> list[str]:
@@ -89,50 +140,3 @@ def added_since(workspace: Workspace, release: str) -> list[str]:
             old.remove(source)
             old.add(target)
     return [name for name in listed(workspace) if name not in old]
-
-
-def not_known_as_clean(workspace: Workspace, files: list[str], clean: str) -> list[str]:
-    """Returns those of `files` that differ from the commit `clean`.
-
-    Returns all if the SETTINGS differ, or if the commit is unknown, as after a rebase.
-    """
-    if git(workspace.root, "cat-file", "-e", f"{clean}^{{commit}}").returncode != 0:
-        return files
-    same = set(ask_git(workspace, "ls-tree", "-r", "-z", "--name-only", clean))
-    same -= set(ask_git(workspace, "diff", "-z", "--name-only", "--no-renames", clean, "--"))
-    return [name for name in files if name not in same] if same >= SETTINGS else files
-
-
-def checks_of(workspace: Workspace, files: list[str], changed: list[str]) -> list[Check]:
-    """Returns the checks of the Python files in `files`, and of the C++ files in `changed`."""
-    cpp = [name for name in changed if name.endswith((".h", ".cc"))]
-    python = [name for name in files if name.endswith(".py")]
-    typed = [name for name in python if not TESTS.search(name)]
-    cache = cache_folder()
-    ruff = ["ruff", "check", "--config=tools/ruff.toml", f"--cache-dir={cache / 'ruff'}"]
-    mypy = ["mypy", "--strict", "--follow-imports=silent", f"--cache-dir={cache / 'mypy'}"]
-    mypy += ["--explicit-package-bases", "--allow-untyped-calls", "--python-version=3.15"]
-    return [
-        Check("clang-tidy", lambda: analyse(workspace, cpp, only_these=True), CLANG_TIDY),
-        Check("ruff", lambda: run_python_tool(workspace, ruff, python)),
-        Check("mypy", lambda: run_python_tool(workspace, mypy, typed)),
-    ]
-
-
-def run_python_tool(workspace: Workspace, command: list[str], files: list[str]) -> list[str]:
-    """Runs one of PYTHON_TOOLS. Returns its output if it has findings."""
-    if not files:
-        return []
-    words: install.Command = [python_with_tools(), "-m", *command, *files]
-    status, output = capture(words, cwd=workspace.root, env={"MYPYPATH": MYPYPATH})
-    return [output] if status != 0 else []
-
-
-def python_with_tools() -> Path:
-    """Installs PYTHON_TOOLS in a virtual environment, and returns its interpreter."""
-    try:
-        interpreter = install.virtual_environment(cache_folder() / "lint-tools", "ruff")
-        install.run([interpreter, "-m", "pip", "install", *PYTHON_TOOLS], Path.cwd())
-    except install.Unavailable as error:
-        raise Failure(f"cannot install ruff and mypy: {error}") from error
-    return interpreter

@@ -14,7 +14,7 @@ from tinykv import cpp_text, holes
 from tinykv.workspace import OWNER_LINES
 from .comments import plain_comments
 from .names import separate_names
-from .source import LAYERS, TEST_HELPERS, Source, layer_of
+from .source import ABOVE_THE_COURSE, LAYERS, TEST_HELPERS, Source, layer_of
 
 FUNCTION_LINES_MAX = 70
 FILE_LINES_MAX = 600
@@ -22,7 +22,10 @@ COLUMNS_MAX = 100
 
 # A folder must not include these folders either, although they are lower layers.
 FOREIGN = {
-    "lsm/": ("proto/", "common/server/", "common/storage/", "common/client/"),
+    **dict.fromkeys(
+        ("lsm/", "database/compaction/"),
+        ("proto/", "common/server/", "common/storage/", "common/client/"),
+    ),
     "stage4-txn/mvcc/": ("stage2-raftkv/", "stage3-multiraft/"),
     "stage4-txn/txn/": ("stage2-raftkv/", "stage3-multiraft/"),
     # Worlds and shared libraries must not include the tasks that use them.
@@ -33,7 +36,10 @@ FOREIGN = {
 }
 
 # The behaviour of these folders may depend only on their inputs. Their tests may use threads.
-DETERMINISTIC = re.compile(r"(lsm|stage4-txn)/|stage\d-\w+/(raft|raftstore|scheduler)/")
+DETERMINISTIC = re.compile(
+    r"(lsm|stage4-txn)/|stage\d-\w+/(raft|raftstore|scheduler)/"
+    r"|database/(compaction|dev|history|raw|regions|server|tikv|txn)/"
+)
 NONDETERMINISM = {
     r"\b(system|steady|high_resolution)_clock\b": "a clock; take a Clock",
     r"\b(clock_gettime|gettimeofday|absl::Now|absl::GetCurrentTime\w+)\b": "a clock; take a Clock",
@@ -106,6 +112,8 @@ def forbidden(source: Source, included: str) -> str | None:
     target = layer_of(included)
     if target not in LAYERS:
         return None
+    if included.startswith(ABOVE_THE_COURSE) and not str(source.path).startswith(ABOVE_THE_COURSE):
+        return f"hand-outs lack {target}/"
     if included.endswith(TEST_HELPERS) and not source.is_test and not source.is_grader:
         return "only tests and graders may do this"
     if target == "graders" and source.is_test:

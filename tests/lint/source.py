@@ -25,6 +25,11 @@ LAYERS = [
     "benchmarks",
 ]
 
+# Hand-outs lack these folders, so the others must not include or import their files.
+ABOVE_THE_COURSE = (
+    *("database/", "clients/python/", "teaching/", "tests/", "benchmarks/", "tools/packaging/"),
+)
+
 # Only tests may include these helpers.
 TEST_HELPERS = ("_test_util.h", "_test_util.cc")
 
@@ -63,6 +68,5 @@ class Source:
 
 
 def layer_of(path: str) -> str:
-    """Returns the innermost layer that contains a file, or else its top-level folder."""
-    folders = path.split("/")
-    return inner if (inner := "/".join(folders[:2])) in LAYERS else folders[0]
+    """Returns the top-level folder of a file."""
+    return path.partition("/")[0]

@@ -1,1 +1,1 @@
-"""Tests of tinykv/lint."""
+"""Tests of ./tinykv lint."""

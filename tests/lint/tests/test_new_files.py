@@ -1,10 +1,10 @@
 """Tests which files ./tinykv lint --new checks."""
 
+from tinykv.console import Failure
+from tinykv.workspace import Workspace
+
 from tests.lint import new_files
 from tests.tools.helpers import ScratchTest, git
-from tinykv.console import Failure
-from tests.lint import clang_tidy
-from tinykv.workspace import Workspace, here
 
 
 class AddedTest(ScratchTest):
@@ -13,8 +13,7 @@ class AddedTest(ScratchTest):
         git(self.root, "init")
         self.file("old.cc", "int old;\n" * 20)
         self.file("kept.py", "kept = 1\n" * 20)
-        for name in new_files.SETTINGS:
-            self.file(name)
+        self.file(new_files.SETTINGS, "Checks: a")
         self.release = self.commit()
 
     def commit(self) -> str:
@@ -51,36 +50,14 @@ class AddedTest(ScratchTest):
         with self.assertRaisesRegex(Failure, "git fetch --unshallow"):
             new_files.added_since(Workspace(self.root / "shallow"), self.release)
 
-    def to_check(self, clean: str) -> list[str]:
-        return new_files.not_known_as_clean(self.workspace, self.added(), clean)
+    def test_clean_code_is_known_in_any_place_and_with_other_includes_and_comments(self) -> None:
+        self.file("a.cc", '#include "a.h"\nauto a = "//x";  // NOLINT\nint b;  // Old.\n')
+        clean = new_files.digests_at(self.workspace, self.commit())
+        moved = '// New.\n#include "b/a.h"\n\nauto a =\n    "//x";  // NOLINT\nint b;\n'
+        self.assertIn(new_files.digest_of(moved, "# A comment.\nChecks: a"), clean)
+        self.assertNotIn(new_files.digest_of(moved, "Checks: b"), clean)
+        for old, new in (("int b", "int c"), ("//x", "//y"), ("NOLINT", "")):
+            self.assertNotIn(new_files.digest_of(moved.replace(old, new), "Checks: a"), clean)
 
-    def test_only_new_files_that_differ_from_the_clean_commit_are_checked(self) -> None:
-        for name in ("same.cc", "committed.cc", "edited.h"):
-            self.file(name, f"// {name}\n")
-        clean = self.commit()
-        self.assertEqual(self.to_check(clean), [])
-        self.file("committed.cc", "int a;\n")
-        self.commit()
-        for name in ("edited.h", "old.cc", "untracked.cc"):
-            self.file(name, "int b;\n")
-        self.assertEqual(self.to_check(clean), ["committed.cc", "edited.h", "untracked.cc"])
-
-    def test_all_are_checked_with_other_settings_or_without_the_clean_commit(self) -> None:
-        self.file("same.cc")
-        clean = self.commit()
-        self.assertEqual(self.to_check("0123abc"), ["same.cc"])
-        for name in new_files.SETTINGS:
-            self.assertTrue((here().root / name).is_file(), name)
-            self.file(name, "other")
-            self.assertEqual(self.to_check(clean), ["same.cc"])
-            self.file(name)
-
-
-class HeaderTest(ScratchTest):
-    def test_a_header_is_read_through_one_source_that_includes_it(self) -> None:
-        header, covered = self.file("a.h"), self.file("b.h")
-        new = self.file("new.cc", '#include "b.h"\n')
-        users = [self.file(f"user{n}.cc", '#include "a.h"\n#include "b.h"\n') for n in (1, 2)]
-        commands = {source: f"g++ -I{self.root}" for source in (self.file("c.cc"), *users, new)}
-        self.assertEqual(clang_tidy.sources_for([new, covered], commands), [new])
-        self.assertEqual(clang_tidy.sources_for([header, new], commands), [new, users[0]])
+    def test_nothing_is_clean_without_the_commit(self) -> None:
+        self.assertEqual(new_files.digests_at(self.workspace, "0123abc"), set())

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import PurePosixPath
 from unittest import mock
 
-from tests.lint import checks, comments, names, rules, switch
+from tests.lint import checks, comments, names, rules
 
 from tests.tools.helpers import ScratchTest
 
@@ -151,46 +151,22 @@ const char* where = "// Nobody";
         self.assertEqual(self.layers("graders/sim/world.h", lsm__a_test_util_h=""), [])
         self.assertEqual(len(self.layers("graders/sim/world.h", lsm__a_test_h="")), 1)
 
-    def test_the_soak_test_and_the_tools_of_the_product_are_above_the_graders(self) -> None:
+    def test_the_soak_test_and_the_fuzzers_are_above_the_graders(self) -> None:
         self.assertEqual(self.layers("graders/sim/world.h", tools__tinykv__soak__a_cc=""), [])
-        self.assertEqual(self.layers("lsm/a_test_util.h", tools__product__fuzz__a_cc=""), [])
-        self.assertEqual(len(self.layers("graders/sim/world.h", tools__ctl__a_cc="")), 1)
-        self.assertEqual(len(self.layers("tools/tinykv/soak/bank.h", tools__ctl__a_cc="")), 1)
+        self.assertEqual(self.layers("lsm/a_test_util.h", tests__fuzz__a_cc=""), [])
+        self.assertEqual(len(self.layers("graders/sim/world.h", clients__ctl__a_cc="")), 1)
+        self.assertEqual(len(self.layers("tools/tinykv/soak/bank.h", clients__ctl__a_cc="")), 1)
 
     def test_only_tests_and_graders_include_what_tests_share(self) -> None:
         self.assertEqual(self.layers("lsm/a_test_util.h", lsm__a_test_cc=""), [])
         self.assertEqual(self.layers("lsm/a_test_util.h", graders__a_cc=""), [])
         self.assertEqual(len(self.layers("lsm/a_test_util.h", lsm__a_cc="")), 1)
 
-    def test_other_code_includes_the_product_only_under_the_macro(self) -> None:
-        self.file("database/proto/carepb.proto")
-        self.assertEqual(self.switched('#include "proto/metapb.pb.h"\n'), [])
-        for header in ("database/compaction/sweep.h", "proto/carepb.pb.h", "proto/carepb.grpc.pb.h"):
-            include = f'#include "{header}"\n'
-            for before, count in (
-                ("", 1),
-                ("#ifdef OTHER\n", 1),
-                ("#ifndef TINYKV_PRODUCT\n", 1),
-                ("#ifdef TINYKV_PRODUCT\n#else\n", 1),
-                ("#ifdef TINYKV_PRODUCT\n#endif\n", 1),
-                ("#ifdef TINYKV_PRODUCT\n", 0),
-                ("#ifdef TINYKV_PRODUCT\n#if A\n#else\n#endif\n", 0),
-                ("#ifndef TINYKV_PRODUCT\n#else\n", 0),
-            ):
-                self.assertEqual(len(self.switched(before + include)), count, before + include)
-            self.assertEqual(self.findings(switch.switched_product, lsm__product__a_h=include), [])
-
-    def test_a_file_that_tests_the_macro_gets_it(self) -> None:
-        text = "// TINYKV_PRODUCT\n#ifndef TINYKV_PRODUCT\n#endif\n"
-        self.assertEqual(self.switched(text, "x WITH_PRODUCT"), [])
-        (finding,) = self.switched(text, "x")
-        self.assertIn("lsm/a.cc:2: tests TINYKV_PRODUCT; add WITH_PRODUCT", finding)
-        (finding,) = self.findings(switch.switched_product, lsm__a_h=text)
-        self.assertIn("lsm/a.h:2: a header tests", finding)
-
-    def switched(self, text: str, depends: str = "x WITH_PRODUCT y") -> list[str]:
-        self.file("lsm/CMakeLists.txt", f"tinykv_library(t SOURCES a.cc DEPENDS {depends})")
-        return self.findings(switch.switched_product, lsm__a_cc=text)
+    def test_the_course_includes_nothing_that_handouts_lack(self) -> None:
+        for name in ("graders__a_cc", "graders__a_test_cc", "project__a_h", "tools__a_cc"):
+            (finding,) = self.layers("database/undo/plan.h", **{name: ""})
+            self.assertIn("hand-outs lack database/", finding)
+        self.assertEqual(self.layers("database/undo/plan.h", tests__a_cc=""), [])
 
     def test_a_folder_that_is_no_layer_is_named(self) -> None:
         self.assertIn("not a layer", self.layers("lsm/db.h", misc__a_cc="")[0])
@@ -267,7 +243,8 @@ void Print(%s a) {
             "std::thread worker;",
             "std::this_thread::yield();",
         ):
-            for name in ("lsm__a_cc", "stage20raftkv__raft__a_cc", "stage40txn__mvcc__a_h"):
+            features = (f"database__{one}__a_cc" for one in ("compaction", "history", "txn__locks"))
+            for name in ("lsm__a_cc", "stage20raftkv__raft__a_cc", "stage40txn__a_h", *features):
                 self.assertEqual(len(self.findings(rules.determinism, **{name: code})), 1, code)
             self.assertEqual(self.findings(rules.determinism, common__a_cc=code), [])
         for code in ("Operand(x);", "// std::thread", "std::chrono::seconds d;", "options.rand();"):
