@@ -6,7 +6,7 @@ import re
 import threading
 import time
 
-from tests.tools.browser import document_at, needs_browser
+from tests.tools.browser import needs_browser, opened
 
 from .cluster import ClusterTest
 from .test_lock_waits import Session
@@ -20,8 +20,11 @@ class SlownessTest(ClusterTest):
         return json.loads(self.scheduler.page("/load"))
 
     def open(self, server, query=""):
-        address = f"http://{server.status}/{query}"
-        return document_at(self, self.root / "browser", address, "--virtual-time-budget=1800")
+        """Returns a page after its first answers, for which a follower may lead to the leader."""
+        with opened(self, f"http://{server.status}/{query}") as page:
+            page.wait_for_timeout(1800)
+            page.locator("#verdict", has_not_text="loading").wait_for()
+            return page.content()
 
     def causes(self):
         found = re.findall(r'<p class="cause warn">([^<]*)</p>', self.open(self.scheduler))

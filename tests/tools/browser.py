@@ -1,46 +1,72 @@
-"""Shows pages in a real browser, for tests. They are skipped if Chromium is not installed."""
+"""Shows pages in Debian's Chromium, for tests. Playwright drives it, and downloads no browser."""
 
 from __future__ import annotations
 
-import html
+import contextlib
+import importlib.util
 import json
-import re
 import shutil
-import subprocess
 import unittest
-from pathlib import Path
+from collections.abc import Iterator
+from functools import cache
+
+lazy from playwright.sync_api import Browser, Page, sync_playwright
 
 BROWSER = shutil.which("chromium") or ""
 # A browser from a snap cannot read our temporary folders.
 USABLE = BROWSER != "" and not BROWSER.startswith("/snap/")
 
-needs_browser = unittest.skipUnless(USABLE, "chromium is not installed: apt-get install chromium")
-
-FLAGS = (
-    "--headless --no-sandbox --disable-gpu --disable-quic --no-first-run --disable-sync"
-    " --disable-background-networking --disable-component-update --window-size=1400,900"
-    " --enable-logging=stderr --dump-dom"
+needs_browser = unittest.skipUnless(
+    USABLE and importlib.util.find_spec("playwright"),
+    "needs apt-get install chromium, and Playwright, which ./tinykv test --python installs",
 )
 
-
-def document_at(test: unittest.TestCase, profile: Path, address: str, *flags: str) -> str:
-    """Returns the HTML of a page after its scripts have run. The browser must report no error."""
-    answer = subprocess.run(
-        [BROWSER, *FLAGS.split(), *flags, f"--user-data-dir={profile}", address],
-        capture_output=True,
-        text=True,
-        timeout=120,
-        check=False,
-    )
-    test.assertEqual(re.findall(r":CONSOLE.*", answer.stderr), [])
-    test.assertIn("<html", answer.stdout, answer.stderr)
-    return answer.stdout
+# Pages can reach only this machine.
+FLAGS = ("--disable-gpu", "--disable-quic", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*")
+SECONDS_MAX = 300
 
 
-def visit(test: unittest.TestCase, profile: Path, address: str, *flags: str) -> dict:
-    """Opens a page, and returns the object that it has written as JSON into an element with the ID
-    "result". The browser must not report any error."""
-    document = document_at(test, profile, address, *flags)
-    found = re.search(r'<pre id="result">(.*?)</pre>', document, re.DOTALL)
-    test.assertIsNotNone(found, document)
-    return json.loads(html.unescape(found[1]))
+@contextlib.contextmanager
+def chromium() -> Iterator[Browser]:
+    """Provides a running browser. A thread can have only one, and cannot use asyncio meanwhile."""
+    with sync_playwright() as playwright:
+        with playwright.chromium.launch(executable_path=BROWSER, args=FLAGS) as browser:
+            yield browser
+
+
+@cache
+def browser_of(tests: type[unittest.TestCase]) -> Browser:
+    """Returns the browser that the tests of a class share, because its start takes seconds."""
+    tests.addClassCleanup(browser_of.cache_clear)
+    return tests.enterClassContext(chromium())
+
+
+def new_page(browser: Browser, errors: list[str], width: int, height: int) -> Page:
+    """Returns a tab with an empty profile. Appends its exceptions and its console to `errors`."""
+    page = browser.new_page(viewport={"width": width, "height": height})
+    page.set_default_timeout(SECONDS_MAX * 1000)
+    page.on("pageerror", lambda error: errors.append(str(error)))
+    page.on("console", lambda message: errors.append(message.text))
+    return page
+
+
+@contextlib.contextmanager
+def opened(test: unittest.TestCase, address: str, width: int = 1400) -> Iterator[Page]:
+    """Provides a tab that shows a page. Its scripts must report no error."""
+    errors: list[str] = []
+    with new_page(browser_of(type(test)), errors, width, 900) as page:
+        # A script that has failed would never show its result.
+        page.on("pageerror", lambda _: page.close())
+        try:
+            page.goto(address, wait_until="commit")
+            yield page
+        finally:
+            # Pages ask for files that may be missing, and for servers that may be down.
+            of_scripts = [one for one in errors if not one.startswith("Failed to load resource")]
+            test.assertEqual(of_scripts, [])
+
+
+def visit(test: unittest.TestCase, address: str, width: int = 1400) -> dict:
+    """Opens a page, and returns the JSON that it writes into an element with the ID "result"."""
+    with opened(test, address, width) as page:
+        return json.loads(page.locator("pre#result").text_content())

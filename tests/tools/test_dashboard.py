@@ -107,7 +107,7 @@ class DashboardFilesTest(unittest.TestCase):
     def test_the_server_contains_all_of_them(self) -> None:
         build = (ROOT / "stage3-multiraft/CMakeLists.txt").read_text(encoding="utf-8")
         for path in PAGE_FILES:
-            self.assertIn(f"extras/dashboard/{path.name}", build)
+            self.assertIn(f"dashboard/{path.name}", build)
 
 
 @needs_browser
@@ -137,10 +137,7 @@ class PageTest(ScratchTest):
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
-        address = f"http://127.0.0.1:{server.server_port}/"
-        # The page never stops to ask for news, so end after one second of its time.
-        flags = ("--virtual-time-budget=1000", f"--window-size={self.width},900")
-        return visit(self, self.root / "browser", address, *flags)
+        return visit(self, f"http://127.0.0.1:{server.server_port}/", self.width)
 
     def read_cluster(self, script: str, shown: dict, more: dict | None = None) -> dict:
         """Opens the page of the leading scheduler. `more` has the answers of the product."""

@@ -173,7 +173,7 @@ class TracePageTest(ScratchTest):
         page = page.replace("<body>", "<body>" + RECORDER, 1)
         page = page.replace("</body>", PLAYER.replace("PLAY", script) + "</body>")
         path = self.file("page.html", page)
-        result = visit(self, self.root / "browser", f"file://{path}{address}")
+        result = visit(self, f"file://{path}{address}")
         self.assertEqual(result["troubles"], [])
         return result["seen"]
 

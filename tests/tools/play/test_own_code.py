@@ -33,8 +33,7 @@ class OwnCodeTest(unittest.TestCase):
         cls.reader = cls.enterClassContext(reading())
 
     def tearDown(self) -> None:
-        errors, self.reader.errors = self.reader.errors, []
-        self.assertEqual(errors, [])
+        self.assertEqual(self.reader.take_errors(), [])
 
     def playing(self, *words: str) -> contextlib.AbstractContextManager[Reader]:
         return playing(self.reader, self.root, *words)

@@ -108,8 +108,7 @@ class SiteTest(unittest.TestCase):
         self.reader.resize(1280, 760)
 
     def tearDown(self) -> None:
-        errors, self.reader.errors = self.reader.errors, []
-        self.assertEqual(errors, [])
+        self.assertEqual(self.reader.take_errors(), [])
 
     def visit(self, query: str) -> Reader:
         self.reader.visit(f"{(self.site / playground.PAGE).as_uri()}?{query}")

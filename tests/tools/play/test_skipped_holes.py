@@ -130,4 +130,4 @@ class SkippedHolesTest(unittest.TestCase):
                 reader.press("ArrowRight", "ArrowRight")
                 self.assertEqual(reader.texts("#narration h2"), ["A write"])
                 self.assertRegex(reader.status, "^Not started: this step needs .*2A-propose")
-            self.assertEqual(reader.errors, [])
+            self.assertEqual(reader.take_errors(), [])
