@@ -3,17 +3,17 @@
 #
 #   docker build --file .devcontainer/Dockerfile --tag tinykv-dev .
 
-FROM debian:12 AS tools
+FROM debian:13 AS tools
 COPY tools/tinykv/packages.py tools/toolchain.sh /tmp/
 ENV PATH=/opt/toolchain/bin:$PATH
 RUN export DEBIAN_FRONTEND=noninteractive \
     && apt-get -q update \
     && apt-get -q -y install --no-install-recommends \
-        bzip2 ca-certificates clangd-22 curl gdb git less openssh-client procps sudo \
+        bzip2 ca-certificates clang-format clangd-22 curl gdb git less openssh-client procps sudo \
     && sh /tmp/toolchain.sh /opt/toolchain \
     && echo 'PATH=/opt/toolchain/bin:$PATH' >/etc/profile.d/toolchain.sh \
     && apt-get -q -y install --no-install-recommends \
-        $(cd /tmp && python3 -B -c 'import packages; print(*packages.BUILD, *packages.LINT)') \
+        $(cd /tmp && python3 -B -c 'import packages; print(*packages.BUILD)') \
     && rm -rf /tmp/packages.py /tmp/toolchain.sh /var/lib/apt/lists/*
 COPY .devcontainer/ccache.sh /usr/local/bin/ccache
 # VS Code may change the user's id, so all users can write to the cache. The mounted hand-out may seem to have another

@@ -11,7 +11,7 @@ TOO_OLD = """\
 tinykv: needs Python 3.15 or later, and python3 here is {}. See docs/book/setup.md.
 To install it in your home folder, with g++ 16 and CMake 4.4 if those are missing, run:
   sh {}
-If you have done that, run the command `export PATH=...` that it has printed."""
+If you have installed it in another folder, run the command `export PATH=...` that this has printed."""
 
 if sys.version_info < NEEDED:
     # An old Python, such as the system's or that of a conda environment, may hide a new one.

@@ -2,7 +2,7 @@
 # Installs those of Python 3.15, g++ 16 and CMake 4.4 that PATH lacks, from conda-forge and without root.
 # The compiler uses the system's libraries. environment.yml also replaces those.
 #
-#   sh tools/toolchain.sh [FOLDER]           installs into FOLDER, by default ~/tinykv-toolchain; put FOLDER/bin first in PATH
+#   sh tools/toolchain.sh [FOLDER]           installs into FOLDER, by default ~/tinykv-toolchain, where ./tinykv looks
 #   sh tools/toolchain.sh --check            installs nothing, and succeeds if nothing is missing
 #   sh tools/toolchain.sh --micromamba FILE  only downloads the installer micromamba, and saves it as FILE
 set -eu
@@ -117,5 +117,10 @@ if ! has_cmake; then
   create cmake cmake=$CMAKE
   ln -sf ../cmake/bin/cmake ../cmake/bin/ctest "$folder/bin"
 fi
-echo "Python $PYTHON, g++ $GCC and CMake $CMAKE are ready. Run this in each new terminal:"
+echo "Python $PYTHON, g++ $GCC and CMake $CMAKE are ready."
+if [ "$folder" = "${HOME:-}/tinykv-toolchain" ]; then
+  echo "./tinykv finds them. To run python3 or cmake yourself, run this in each new terminal:"
+else
+  echo "Run this in each new terminal:"
+fi
 echo "  export PATH=\"$folder/bin:\$PATH\""

@@ -11,10 +11,10 @@ permissions:
 
 jobs:
   package:
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1  # v7.0.1
       - run: sh tools/toolchain.sh && echo ~/tinykv-toolchain/bin >>"$GITHUB_PATH"
       - name: Compare the tag with the version
         run: |
@@ -44,7 +44,7 @@ jobs:
               tinykv down'
           done
       - name: Make the wheel
-        run: python3 -m pip wheel --no-deps --wheel-dir "$RUNNER_TEMP/wheel" ./clients/python
+        run: python3 -m pip wheel --no-deps --wheel-dir "$RUNNER_TEMP/wheel" .
       - name: Attach them
         env:
           GH_TOKEN: ${{ github.token }}

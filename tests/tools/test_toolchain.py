@@ -103,6 +103,17 @@ class ToolchainTest(ScratchTest):
         self.assertEqual(download(re.sub("[0-9a-f]{64}", digest, script)).returncode, 0)
         self.assertEqual(saved.read_text(), "the program")
 
+    def test_the_script_finds_the_default_folder_unless_conda_has_a_toolchain(self) -> None:
+        self.file("tinykv-toolchain/bin/python3", '#!/bin/sh\necho "$PATH"\n').chmod(0o755)
+        self.program("python3", "#!/bin/sh\necho other\n")
+        path = f"{self.root}/bin:/usr/bin:/bin"
+        env = {"HOME": str(self.root), "PATH": path, "CONDA_PREFIX": str(self.root)}
+        script = here().root / "tinykv"
+        found = subprocess.check_output([script], env=env, text=True)
+        self.assertEqual(found, f"{self.root}/tinykv-toolchain/bin:{path}\n")
+        self.file("include/rapidcheck.h")
+        self.assertEqual(subprocess.check_output([script], env=env), b"other\n")
+
     def test_the_installer_refuses_an_unfit_folder(self) -> None:
         self.assertIn("has other files", self.install(self.root).stderr)
         self.assertIn("without spaces", self.install(self.root / "a b").stderr)

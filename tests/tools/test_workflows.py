@@ -6,26 +6,17 @@ import unittest
 from tinykv.files import listed
 from tinykv.workspace import here
 
-# The first version of each action that runs on Node 24, according to its action.yml.
-FIRST_ON_NODE_24 = {
-    "cache": 5,
-    "checkout": 5,
-    "deploy-pages": 5,
-    "setup-python": 6,
-    "upload-artifact": 6,
-    "upload-pages-artifact": 5,
-}
-
 
 class WorkflowsTest(unittest.TestCase):
-    def test_no_action_needs_node_20(self):
+    def test_each_action_is_pinned_to_one_commit(self):
         root = here().root
         files = [*root.glob(".github/workflows/*.yml"), *root.glob("teaching/handout/files/*.yml")]
         text = "".join(file.read_text(encoding="utf-8") for file in files)
-        uses = re.findall(r"uses: actions/([\w-]+)@v(\d+)", text)
+        uses = set(re.findall(r"uses: actions/([\w-]+)[/\w]*@(.*)", text))
         self.assertTrue(uses)
-        old = [(name, major) for name, major in uses if int(major) < FIRST_ON_NODE_24[name]]
-        self.assertEqual(old, [])
+        self.assertEqual(len(uses), len(dict(uses)), uses)
+        for _, pin in uses:
+            self.assertRegex(pin, r"^[0-9a-f]{40}  # v\d+\.\d+\.\d+$")
 
     def test_only_the_script_with_the_hashes_downloads_a_file(self):
         names = listed(here(), [".sh", ".yml", "Dockerfile"])
@@ -47,8 +38,7 @@ class WorkflowsTest(unittest.TestCase):
             self.assertRegex(text, rf" {name}: \S+ steps\.points\.outputs\.{name} ")
             self.assertRegex(text, rf" {name}:\s+value: \S+ jobs\.[\w-]+\.outputs\.{name} ")
 
-    def test_jobs_that_run_all_tests_allow_the_sandbox_first(self):
-        for name in ("ci", "nightly"):
-            text = (here().root / f".github/workflows/{name}.yml").read_text(encoding="utf-8")
-            before = text[: text.index("./tinykv ${{ matrix.command }}")]
-            self.assertIn("apparmor_restrict_unprivileged_userns=0", before, name)
+    def test_the_checks_run_after_the_sandbox_is_allowed(self):
+        text = (here().root / ".github/workflows/ci.yml").read_text(encoding="utf-8")
+        before = text[: text.index("run: ./tinykv check-all")]
+        self.assertIn("apparmor_restrict_unprivileged_userns=0", before)

@@ -2,7 +2,7 @@
 #
 #   DOCKER_BUILDKIT=1 docker build --file tools/packaging/Dockerfile --tag tinykv .
 
-FROM debian:12 AS build
+FROM debian:13 AS build
 COPY tools/toolchain.sh /tmp/
 # This file needs BuildKit. The unused mount lets the older builder say so before the compilation, and not after it.
 RUN --mount=type=tmpfs,target=/mnt apt-get update \
@@ -12,7 +12,7 @@ ENV PATH=/opt/toolchain/bin:$PATH
 COPY . /source
 RUN /source/tinykv package
 
-FROM debian:12
+FROM debian:13
 # The user has a fixed number, so that later images can read the same volumes. Without systemd-standalone-sysusers, apt
 # would install all of systemd.
 RUN --mount=from=build,source=/source/build/packages,target=/packages \

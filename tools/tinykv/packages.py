@@ -1,4 +1,4 @@
-"""Lists the Debian packages that the project needs, for Debian 12 and 13 and Ubuntu 24.04.
+"""Lists the Debian packages that the project needs, for Debian 12 and 13 and Ubuntu 24.04 and 26.04.
 
 Their Python, g++ and CMake are too old; see toolchain.py.
 """
@@ -59,11 +59,16 @@ WITHOUT_GRPC = {
 # These only save time. A user who cannot install them builds without them.
 OPTIONAL = {"ccache", "mold"}
 
-# Lint needs these too.
+# Another version would reformat the files of students.
+FORMAT = {
+    "clang-format-16": "formatting",
+}
+
+# Only `./tinykv lint` needs these.
 LINT = {
-    "clang-22": "headers for clang-tidy",
+    "clang-22": "precompiles headers for clang-tidy",
     "clang-tidy-22": "static analysis",
-    "clang-format-16": "formatting",  # Another version would reformat the files of students.
+    **FORMAT,
 }
 
 # Each command installs this when it first needs it.

@@ -23,19 +23,22 @@ APT = ["apt-get", "-q", "-o", "DPkg::Lock::Timeout=300"]
 OLD_SYSTEMS = ("buster", "bullseye", "bionic", "focal", "jammy")
 
 
-def command(_workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
+def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv setup: installs the packages of all commands."""
     parser.parse(words)
     toolchain.check()
     if has_own_libraries():
         say("gRPC is not from the system's packages, so you provide all libraries; nothing to do")
         return 0
-    wanted = {**packages.BUILD, **packages.LINT}
+    wanted = {**packages.BUILD, **(packages.FORMAT if workspace.is_handout else packages.LINT)}
     if not missing(wanted):
         say(f"all {len(wanted)} packages are installed; nothing to do")
         return 0
     ensure(packages.BUILD)
-    ensure_linters()
+    if not workspace.is_handout:
+        ensure_linters()
+    elif all(map(is_available, packages.FORMAT)):
+        ensure(packages.FORMAT)
     return 0
 
 
@@ -44,8 +47,10 @@ def ensure_linters() -> None:
 
     Other versions format and warn differently, so they would reject the given code.
     """
-    lacking = [name for name in packages.LINT if not is_available(name)]
-    ensure({name: purpose for name, purpose in packages.LINT.items() if name not in lacking})
+    absent = [name for name in packages.LINT if not shutil.which(name)]
+    lacking = [name for name in absent if not is_available(name)]
+    if offered := {name: packages.LINT[name] for name in absent if name not in lacking}:
+        ensure(offered)
     if lacking:
         say(f"this system has no {' and no '.join(lacking)}")
         say("./tinykv lint and handout --check skip what needs them, and run all other checks")

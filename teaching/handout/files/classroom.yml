@@ -37,7 +37,7 @@ env:
 
 jobs:
   run-autograding-tests:
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 90
     outputs:
       points: ${{ steps.points.outputs.points }}
@@ -46,7 +46,7 @@ jobs:
     steps:
       - name: The settings of the course
         if: env.RELEASE_COMMIT == ''
-        uses: actions/checkout@v5
+        uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1  # v7.0.1
         with:
           repository: ${{ env.RELEASE_REPOSITORY }}
           path: course
@@ -63,7 +63,7 @@ jobs:
           echo "RELEASE_COMMIT=$commit" >>"$GITHUB_ENV"
           echo "PARTS=${PARTS:-$(setting PARTS)}" >>"$GITHUB_ENV"
       - name: What grades it
-        uses: actions/checkout@v5
+        uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1  # v7.0.1
         with:
           repository: ${{ env.RELEASE_REPOSITORY }}
           ref: ${{ env.RELEASE_COMMIT }}
@@ -76,7 +76,7 @@ jobs:
       # The kit is built and saved before the student's files arrive.
       - name: The compiled graders
         id: kit
-        uses: actions/cache/restore@v5
+        uses: actions/cache/restore@55cc8345863c7cc4c66a329aec7e433d2d1c52a9  # v6.1.0
         with:
           path: release/build/kit
           key: kit-${{ env.RELEASE_COMMIT }}-${{ env.PARTS }}-newest
@@ -90,14 +90,14 @@ jobs:
           echo "key=kit-$RELEASE_COMMIT-$PARTS-$packages" >>"$GITHUB_OUTPUT"
       - name: Keep them for the next push
         if: steps.kit.outputs.cache-matched-key != steps.built.outputs.key
-        uses: actions/cache/save@v5
+        uses: actions/cache/save@55cc8345863c7cc4c66a329aec7e433d2d1c52a9  # v6.1.0
         with:
           path: release/build/kit
           key: ${{ steps.built.outputs.key }}
       - name: Allow the sandbox
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - name: What the student wrote
-        uses: actions/checkout@v5
+        uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1  # v7.0.1
         with:
           path: student
           persist-credentials: false
@@ -113,7 +113,7 @@ jobs:
         run: python3 -I release/graders/classroom/report.py "$RUNNER_TEMP/points.json" $PARTS
       - name: Keep the report
         if: always()
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9  # v7.0.2
         with:
           name: points
           path: ${{ runner.temp }}/points.json
