@@ -12,7 +12,7 @@ namespace {
 // For larger pairs, another copy costs more than their allocations.
 constexpr size_t kPackedBytesMax = 1 << 20;
 
-// The last pair stays, so whoever routes the scan sees that it has found something, and up to
+// The last pair stays, so the router of the scan sees that it has found something, and up to
 // where.
 void PackPairs(kvrpcpb::ScanResponse& response) {
   size_t bytes = 0;
