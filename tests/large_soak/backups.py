@@ -35,6 +35,7 @@ class Backup:
 
     folder: Path
     timestamp: int
+    has_raw_keys: bool = True
 
 
 class Backups:
@@ -90,7 +91,8 @@ class Backups:
         folder = self._folder / f"overlapped-{self.deletions + 1}"
         reader = None
         if backup:
-            reader = clients.tasks.start(READERS_FAIL, lambda: self._overlap(Backup(folder, now)))
+            past = Backup(folder, now, has_raw_keys=False)  # Raw keys have no past.
+            reader = clients.tasks.start(READERS_FAIL, lambda: self._overlap(past))
             while reader.is_alive() and not folder.exists():
                 clients.tasks.pause()
         stream.may_fail = True
@@ -107,6 +109,7 @@ class Backups:
     def _overlap(self, backup: Backup) -> None:
         commands = self._clients.commands
         words = [*PATIENT, "backup", "--to", str(backup.folder), "--at", str(backup.timestamp)]
+        words += ["--without", "raw-keys"]
 
         def attempt() -> None:
             try:

@@ -241,8 +241,12 @@ class Soak:
         scanner = self._tasks.start(DATA_AGREES, scan)
         self._join([scanner, self._tasks.start(RESTORES, self._backups.make)])
 
-    def _scan_all(self, scan: Scan, restored: DefaultCluster | None = None) -> str:
+    def _scan_all(
+        self, scan: Scan, restored: DefaultCluster | None = None, has_raw_keys: bool = True
+    ) -> str:
         pairs, size = self._clients.scan(scan, restored)
+        if not has_raw_keys:
+            return f"{pairs} pairs with {size / MIB:.0f} MiB"
         raw_pairs, raw_size = self._clients.scan(Scan(b"", b"", scan.first, is_raw=True), restored)
         return f"{pairs} pairs and {raw_pairs} raw ones with {(size + raw_size) / MIB:.0f} MiB"
 
@@ -302,7 +306,7 @@ class Soak:
             self._commands.objects(cluster.address, "restore", str(backup.folder))
             scan = Scan(b"", b"", backup.timestamp, backup.timestamp)
             try:
-                found.append(self._scan_all(scan, cluster))
+                found.append(self._scan_all(scan, cluster, backup.has_raw_keys))
             except Violation as wrong:
                 name = backup.folder.name
                 raise Violation(f"{name} has succeeded, but after its restore, {wrong}") from wrong
