@@ -4,7 +4,6 @@ $TINYKV_OLD_PROGRAMS may name a folder with programs of release 1.2.0 (38c547d4)
 """
 
 import itertools
-import json
 import os
 import re
 import threading
@@ -15,7 +14,6 @@ from pathlib import Path
 from tests.harness import CTL, Ctl
 
 from .cluster import BIN, ClusterTest
-from .dead_client import DeadClient, field
 
 OLD = os.environ.get("TINYKV_OLD_PROGRAMS")
 
@@ -67,20 +65,42 @@ class UpgradeTest(ClusterTest):
         self.insist("store", "offline", silent)
         self.wait_until(lambda: any("a learner votes now" in one.log() for one in self.stores))
 
-    def test_the_scheduler_refuses_a_store_from_before_the_last_release(self):
+    def make_old(self, server):
+        """Gives a server a copy of its program that lacks the two signs of release 1.2.0."""
+        program = server.program.read_bytes()
+        for sign in (b"tikv_protocol\0", b"tinykv-takes-parts\0"):
+            self.assertTrue(sign in program, sign)
+            program = program.replace(sign, b"x" + sign[1:])
+        server.kill()
+        server.program = self.root / server.program.name
+        server.program.write_bytes(program)
+        server.program.chmod(0o700)
+
+    def expect_refusal(self, server, name):
+        self.assertEqual(server.process.wait(60), 1)
+        self.assertRegex(server.log(), rf"{name} is older than 1\.2\.0; upgrade the cluster to")
+
+    def test_the_scheduler_refuses_an_older_store(self):
         self.begin(stores=1)
-        store = json.loads(self.stores[0].page("/status"))["store"]
-        names = [b""] * 10
+        name = f"store {self.stores[0].id()}"
+        self.make_old(self.stores[0])
+        self.stores[0].start()
+        self.expect_refusal(self.stores[0], name)
 
-        def check_in():
-            health = b"".join(field(30, field(1, name)) for name in names)
-            request = field(1, field(1, store["cluster_id"])) + field(2, 77) + field(17, health)
-            return DeadClient(self.scheduler.address, 0, []).ask("CheckIn", request, "carepb.Care")
+    def test_a_store_refuses_an_older_scheduler(self):
+        self.begin(stores=1)
+        self.stores[0].kill()
+        self.make_old(self.scheduler)
+        self.scheduler.start()
+        self.stores[0].start()
+        self.expect_refusal(self.stores[0], "the scheduler")
 
-        names[3] = b"tikv_protocol"  # Release 1.1.1 has this setting here.
-        self.assertIn(b"store 77 is older than 1.2.0; upgrade the cluster to 1.2.0", check_in())
-        names[3], names[9] = names[9], names[3]
-        self.assertNotIn(b"older", check_in())
+    def test_schedulers_refuse_an_older_member(self):
+        self.begin(stores=1, schedulers=3)
+        self.make_old(self.schedulers[2])
+        self.schedulers[2].start()
+        self.wait_for_doctor("is older than 1.2.0; upgrade the cluster to")
+        self.insist("put", "b", "2")
 
     def write(self, programs, name, is_over):
         """Puts keys until the end. Returns the lines of their dump. No request may fail."""
