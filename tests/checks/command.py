@@ -10,7 +10,6 @@ import sys
 import time
 from collections.abc import Sequence
 from dataclasses import replace
-from pathlib import Path
 
 from tinykv import build, setup, test, toolchain
 from tinykv.console import Failure, UsageError, did_you_mean, report, say
@@ -56,11 +55,11 @@ def test_command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> 
     if options.python is not None:
         if has_programs or options.all or options.slow:
             parser.error("--python works without --preset, --label, --all and --slow")
-        is_strict = options.strict
-        return test.counted(
-            "release",
-            lambda total: total.add(python_tests.run(workspace, options.python, is_strict=is_strict)),
-        )
+
+        def check(total: Tally) -> None:
+            total.add(python_tests.run(workspace, options.python, is_strict=options.strict))
+
+        return test.counted("release", check)
     if options.strict:
         parser.error("--strict needs --python")
     if has_programs:
@@ -171,5 +170,5 @@ def run(workspace: Workspace, checks: Sequence[Check], record: Record, env: dict
     setup.ensure(build.packages_for("release"))
     # A shell's background job ignores SIGINT. Its children would inherit this, and never stop.
     signal.signal(signal.SIGINT, signal.default_int_handler)
-    env = env | {"PYTHON": str(Path(sys.executable))}
+    env = env | {"PYTHON": sys.executable}
     return Runner(workspace.root, workspace.build("checks"), record, env).run(checks)

@@ -125,7 +125,7 @@ def tests(*, is_strict: bool) -> list[Check]:
         ),
         Check(
             "simulations",
-            f"./tinykv test {flags('--label', SIMULATED)} {flags('--skip-label', ['quick', 'long'])}",
+            f"./tinykv test {flags('--label', SIMULATED)} --skip-label quick --skip-label long",
             Lane.BACKGROUND,
             after=["build"],
         ),
@@ -191,7 +191,7 @@ def of_course(seed: int) -> list[Check]:
     """Returns the long checks of the hand-outs, the graders and the book."""
     base = f"--seed-base {seed * 1_000_000 + 1}"
     mutants = f"./tinykv mutants --jobs {cores()}"
-    real_term = "TINYKV_REAL_TERM=1 ./tinykv test --python teaching/grade_class/tests/test_term.py"
+    term = "./tinykv test --python teaching/grade_class/tests/test_term.py"
     return [
         Check("hand-out", "./tinykv handout --check", tools=["clang-format-16"]),
         Check("holes-in-cluster", "./tinykv handout --check-cluster"),
@@ -200,13 +200,15 @@ def of_course(seed: int) -> list[Check]:
         Check("walk-track", f"./tinykv handout --walk --track engine {base}"),
         Check("graders", f"./tinykv grade --seeds 10000 {base}"),
         Check("graders-asan", f"./tinykv grade --preset asan {base}"),
-        Check("graders-second-solutions", f"{IN_SECOND_SOLUTIONS}; ./tinykv grade --seeds 5000 {base}"),
+        Check(
+            "graders-second-solutions", f"{IN_SECOND_SOLUTIONS}; ./tinykv grade --seeds 5000 {base}"
+        ),
         Check("top-rungs", f"./tinykv cost --solution {TOP_RUNGS} --at-least top"),
         Check("planted-bugs", mutants),
         Check("right-variants", f"{mutants} --variants"),
         Check("generated-mutants", f"{mutants} --generate"),
         Check("equivalent-mutants", f"{mutants} --generate --equivalent --own-part"),
-        Check("term", real_term, tools=["bwrap"]),
+        Check("term", f"TINYKV_REAL_TERM=1 {term}", tools=["bwrap"]),
         Check("puzzles", "./tinykv play --site build/site", tools=["em++"]),
         in_python("browser", tools=["chromium", "em++", "npm"]),
     ]
@@ -220,7 +222,7 @@ def of_database(seed: int) -> list[Check]:
         f"mkdir -p {old}; git archive {LAST_RELEASE} | tar -xC {old}; {old}/tinykv build --bin; "
         f'TINYKV_OLD_PROGRAMS="$PWD/{old}/build/release/bin"'
     )
-    releases = "TINYKV_ALL_RELEASES=1 ./tinykv test --strict --python tests/releases/test_released.py"
+    releases = "./tinykv test --strict --python tests/releases/test_released.py"
     return [
         Check("simulation", program("simulation_test", seeds(seed, 2000), "Simulation.*")),
         Check("simulation-second-solutions", f"{IN_SECOND_SOLUTIONS}; {simulation}"),
@@ -232,13 +234,15 @@ def of_database(seed: int) -> list[Check]:
         Check("soak-raw-keys", f"./tinykv soak --stage 3 --minutes 60 --seed {seed}"),
         # This size needs 8 GiB of disk space beside the build. GitHub promises only 14 GB.
         Check("soak-large", f"./tinykv soak --large --data-mib 1024 --seed {seed}", tools=["curl"]),
-        Check("all-releases", f"./tinykv build; {releases}"),
+        Check("all-releases", f"./tinykv build; TINYKV_ALL_RELEASES=1 {releases}"),
         in_python("upgrade", build_old),
         in_python("old-python-tests", "TINYKV_OLD_TESTS=1"),
         in_python("object-storage", tools=["rclone", "weed"]),
         in_python("each-grpcio", "TINYKV_EACH_GRPCIO=1"),
         Check("clients", "./tinykv clients --all --strict"),
-        Check("clients-second-solutions", f"./tinykv clients --solution {SECOND_SOLUTIONS} --strict"),
+        Check(
+            "clients-second-solutions", f"./tinykv clients --solution {SECOND_SOLUTIONS} --strict"
+        ),
         Check("packages", "./tinykv package --check"),
     ]
 

@@ -66,7 +66,11 @@ def analyse(
         arguments = [*EXTRA_ARGUMENTS, f"--gcc-install-dir={gcc_folder()}"]
         arguments += precompile(commands.values(), arguments, Path(folder))
         command = [f"run-{CLANG_TIDY}", f"-clang-tidy-binary={CLANG_TIDY}", "-quiet"]
-        command += [f"-j={cores()}", f"-p={workspace.build('lint')}", f"-header-filter=^({headers})$"]
+        command += [
+            f"-j={cores()}",
+            f"-p={workspace.build('lint')}",
+            f"-header-filter=^({headers})$",
+        ]
         command += [f"-extra-arg={argument}" for argument in arguments]
         command += [f"^{re.escape(str(source))}$" for source in sources]
         status = follow(command, on_line, cwd=workspace.root, env={"PYTHONUNBUFFERED": "1"})
@@ -78,7 +82,7 @@ def analyse(
 
 
 def precompile(commands: Collection[str], arguments: Sequence[str], folder: Path) -> list[str]:
-    """Compiles PRECOMPILED into `folder`. Returns the arguments with which clang uses the result."""
+    """Compiles PRECOMPILED into `folder`. Returns the arguments that make clang use it."""
     # A test of a service has the flags for all these headers.
     if not (fitting := [one for one in commands if "_test.cc" in one and "/proto/gen" in one]):
         return []

@@ -71,7 +71,9 @@ def run_python_tool(workspace: Workspace, command: list[str], inputs: list[str])
 def analyse(workspace: Workspace, names: Sequence[str], rereads: bool) -> list[str]:
     """Returns the findings of clang-tidy. Remembers the other files for all checkouts."""
     settings = read_text(workspace.root / SETTINGS, "replace")
-    digests = {name: digest_of(read_text(workspace.root / name, "replace"), settings) for name in names}
+    digests = {
+        name: digest_of(read_text(workspace.root / name, "replace"), settings) for name in names
+    }
     memory = cache_folder() / f"{clang_tidy.CLANG_TIDY}.txt"
     if not rereads:
         clean = digests_at(workspace, CLEAN)

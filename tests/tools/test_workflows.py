@@ -26,7 +26,11 @@ class WorkflowsTest(unittest.TestCase):
 
     def test_no_template_lets_a_package_ask_a_question(self):
         root = here().root
-        patterns = ("teaching/handout/files/*.yml", "tools/tinykv/classroom/templates/*.sh", ".devc*/D*")
+        patterns = (
+            "teaching/handout/files/*.yml",
+            "tools/tinykv/classroom/templates/*.sh",
+            ".devc*/D*",
+        )
         for file in (file for pattern in patterns for file in root.glob(pattern)):
             text = file.read_text(encoding="utf-8")
             if install := re.search(r"apt-get .*install", text):

@@ -60,7 +60,8 @@ def make(workspace: Workspace) -> list[Path]:
     folder = workspace.root / "build" / "packages"
     source = folder / "source"
     shutil.rmtree(folder, ignore_errors=True)
-    shutil.copytree(workspace.tools / "packaging", source)
+    unused = shutil.ignore_patterns("*.py", "__pycache__", "cmake", "configure", "package")
+    shutil.copytree(workspace.tools / "packaging", source, ignore=unused)
     shutil.copytree(workspace.root / "docs", source / "docs")
     (source / "bin").mkdir()
     for name, target in PROGRAMS.items():

@@ -23,11 +23,11 @@ UNUSED = (
 )
 TEST_MODULES = ("_test", "_ctypes_test", "_xx", "xx")
 
-# Prints the files of os, and of the modules that the launcher loads. The arguments are the folder
-# of our packages, and the modules to import.
+# Prints the files of os, and of the modules that the launcher loads. The arguments are the
+# checkout, and the modules to import.
 LIST_MODULES = """
 import importlib, json, os, sys
-sys.path.insert(0, sys.argv[1])
+sys.path[:0] = [sys.argv[1], os.path.join(sys.argv[1], "tools")]
 for name in sys.argv[2:]:
     importlib.import_module(name)
 files = {getattr(module, "__file__", None) for module in sys.modules.values()} - {None}
@@ -49,7 +49,7 @@ def add(tools: Path, root: Path) -> dict[Path, Path]:
     # Each connection needs the codec idna.
     modules = [launcher.__name__, *commands, "encodings.idna"]
     python: list[str | Path] = [PYTHON, "-I", "-S", "-B", "-c"]
-    landmark, loaded = json.loads(output_of([*python, LIST_MODULES, tools, *modules]))
+    landmark, loaded = json.loads(output_of([*python, LIST_MODULES, tools.parent, *modules]))
     standard = Path(landmark).parent
     # Python looks for lib/python3.N/os.py in the parents of its own file.
     library = root / "lib" / standard.name
@@ -60,7 +60,9 @@ def add(tools: Path, root: Path) -> dict[Path, Path]:
         if not module.name.startswith(TEST_MODULES) and not libraries.loaded_by(module):
             loaded.append(module)
     for file in map(Path, loaded):
-        base = tools if file.is_relative_to(tools) else standard
+        # The names of our modules begin with tinykv or with tools.packaging.
+        bases = {tools / "tinykv": tools, tools: tools.parent}
+        base = next((bases[folder] for folder in bases if file.is_relative_to(folder)), standard)
         copies[library / file.relative_to(base)] = file
     for copy, file in copies.items():
         copy.parent.mkdir(parents=True, exist_ok=True)

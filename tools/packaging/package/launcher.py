@@ -11,17 +11,20 @@ from pathlib import Path
 
 from tinykv import cli, commands
 from tinykv.cluster import installed, last_flags, state
+from tinykv.command_list import Command, Group
 from tinykv.console import Failure, say, warn
 from tinykv.process import output_of
 from tinykv.workspace import Workspace, shown
 
-from .. import commands as of_packaging
+lazy from ..configure import command as configure
 
 COMMANDS = {
     "up": replace(commands.COMMANDS["up"], summary="start a cluster, or restart its dead servers"),
     "status": commands.COMMANDS["status"],
     "down": commands.COMMANDS["down"],
-    "configure": of_packaging.COMMANDS["configure"],
+    "configure": Command(
+        Group.USERS, "write the files for several machines", lambda: configure.command
+    ),
 }
 
 

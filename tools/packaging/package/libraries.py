@@ -11,10 +11,16 @@ from tinykv.process import capture, output_of
 # A library of glibc works only with the system's own loader.
 GLIBC = re.compile(r"(ld-linux[\w-]*|lib(c|m|dl|rt|pthread|resolv|util))\.so")
 
+# ldd prints the name of a library, and then its path or "not found".
+NEEDED = re.compile(r"^\s*(\S+) => (.*?)(?: \(0x\w+\))?$", re.MULTILINE)
+
 
 def loaded_by(program: Path) -> list[Path]:
-    """Returns the shared libraries that a program loads, except those of glibc."""
-    found = map(Path, re.findall(r"=> (/.*) \(0x", output_of(["ldd", program])))
+    """Returns the shared libraries that a program loads, except glibc's. Errors: Failure."""
+    places = dict(NEEDED.findall(output_of(["ldd", program])))
+    if missing := [name for name, place in places.items() if not place.startswith("/")]:
+        raise Failure(f"{program} needs {', '.join(missing)}, which this system lacks")
+    found = map(Path, places.values())
     return [path for path in found if not GLIBC.match(path.name)]
 
 

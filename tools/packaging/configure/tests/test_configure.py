@@ -11,7 +11,12 @@ import tomllib
 from functools import partial
 
 from tools.packaging.configure.command import command
-from tools.packaging.package.tests.test_deployment import PACKAGING, PROGRAMS, ServersTest, needs_build
+from tools.packaging.package.tests.test_deployment import (
+    PACKAGING,
+    PROGRAMS,
+    ServersTest,
+    needs_build,
+)
 from tinykv.console import Failure
 from tinykv.flags import Parser
 from tinykv.ports import free_ports
