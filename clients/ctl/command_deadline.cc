@@ -19,8 +19,9 @@ void CommandDeadline::NoteAttempt(const absl::Status& status) {
   const Duration since = std::min(failing_since_.load(), now);
   failing_since_ = since;
   if (OfStep() == deadline_ || now - since < deadline_ || has_noted_.exchange(true)) return;
-  *notes_ << Concat("tinykv-ctl: waiting for the cluster, for at most ", kJobDeadline.count(),
-                    " minutes: ", MessageOf(status), "\n");
+  *notes_ << Concat("tinykv-ctl: waiting for the cluster",
+                    is_endless_ ? "" : Concat(", for at most ", kJobDeadline.count(), " minutes"),
+                    ": ", MessageOf(status), "\n");
 }
 
 bool CommandDeadline::IsOver() const { return limit_.end() - clock_->Now() < deadline_ / 10; }
@@ -40,7 +41,7 @@ void CommandDeadline::RepeatWhileSilent(absl::FunctionRef<absl::Status()> attemp
 }
 
 void CommandDeadline::Begin() {
-  is_job_ = has_answer_ = has_noted_ = false;
+  is_job_ = is_endless_ = has_answer_ = has_noted_ = false;
   last_attempt_ = clock_->Now();
   failing_since_ = Duration::max();
   limit_.set_end(last_attempt_.load() + deadline_);
@@ -59,6 +60,11 @@ void CommandDeadline::BeginJob() {
   ForEachCall();
   is_job_ = true;
   MaybeExtend();
+}
+
+void CommandDeadline::BeginEndlessJob() {
+  is_endless_ = true;
+  BeginJob();
 }
 
 void CommandDeadline::RunFor(Duration time, absl::FunctionRef<void()> work) {

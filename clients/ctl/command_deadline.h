@@ -46,6 +46,8 @@ class CommandDeadline {
   void ForEachCall();
   // Makes the command a long job.
   void BeginJob();
+  // Does the same for a job that repeats a failed step by itself, and so never gives up.
+  void BeginEndlessJob();
   // Calls `work`, whose calls share `time`.
   void RunFor(Duration time, absl::FunctionRef<void()> work);
 
@@ -60,6 +62,7 @@ class CommandDeadline {
   std::ostream* notes_;
   TimeLimit limit_;
   std::atomic<bool> is_job_ = false;
+  std::atomic<bool> is_endless_ = false;
   std::atomic<bool> has_answer_ = false;
   std::atomic<bool> has_noted_ = false;
   std::atomic<Duration> last_attempt_ = Duration::zero();  // when it has ended

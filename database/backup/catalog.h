@@ -5,6 +5,7 @@
 // A moment is covered if a full backup is not newer, and segments lead from there to the moment.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -18,12 +19,18 @@ namespace tinykv::ctl::backup {
 inline constexpr char kIdentityName[] = "CONTINUOUS";
 // The names of unfinished files and folders end with this.
 inline constexpr char kUnfinishedSuffix[] = ".tmp";
+// Copies leave out the names with this suffix, so only the backup's own folder has this empty file.
+inline constexpr char kOriginalName[] = "ORIGINAL.tmp";
 
 struct Segment {
   uint64_t after = 0;
   uint64_t until = 0;
   // A gap has no changes, but a text that says why the backup begins again at `until`.
   bool is_gap = false;
+  // Ranges were deleted with their history. The segment has their data at `until`, and not their
+  // changes. So it covers the moments before `until` only for the other keys.
+  bool has_break = false;
+  bool has_raw_keys = false;  // The cluster had some at `until`. No segment has their changes.
 
   auto operator<=>(const Segment&) const = default;
 };
@@ -36,11 +43,12 @@ struct Span {
   bool operator==(const Span&) const = default;
 };
 
-// Identity never changes. Its methods return the paths of files.
+// Identity is the content of the file kIdentityName. Its methods return the paths of files.
 struct Identity {
   std::string folder = {};
   uint64_t cluster_id = 0;
-  std::string name = {};  // of the backup's hold in the cluster; empty if the file is lost
+  std::string name = {};           // of the backup's hold in the cluster; empty if the file is lost
+  std::chrono::seconds keep = {};  // the age of the oldest wanted moment; 0 in format 1
 
   std::string PathOfFull(uint64_t timestamp) const;
   std::string PathOf(const Segment& segment) const;
@@ -52,6 +60,10 @@ struct Catalog : Identity {
   // that the original has lost in a power failure.
   std::vector<Segment> segments = {};
   std::vector<uint64_t> unfinished = {};  // the timestamps of other full backups
+  bool is_original = false;
+  // A copy may lack some of the segments that were added while its source was listed. It then ends
+  // at the first of them. This counts the later ones, which `segments` does not have.
+  size_t segments_after_end = 0;
 
   // Returns the timestamp at which the backup continues, or 0 if it has not begun.
   uint64_t end() const;
@@ -61,10 +73,13 @@ struct Catalog : Identity {
   std::vector<Span> Spans() const;
   // Returns the gap that ends at `timestamp`, or null.
   const Segment* GapBefore(uint64_t timestamp) const;
+  // Returns the first gap that begins at or after `timestamp` and leaves out moments, or null.
+  const Segment* GapAfter(uint64_t timestamp) const;
   // Returns the segments that should be there, but are not.
   std::vector<Segment> Holes() const;
 };
 
+// Returns false if the folder cannot be read. So the caller must not take it for an empty one.
 bool IsContinuous(FileSystem& disk, const std::string& folder);
 
 // Errors: kInvalidArgument if the folder has no continuous backup; kFailedPrecondition

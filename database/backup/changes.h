@@ -18,6 +18,9 @@ struct Selection {
   uint64_t until = 0;    // included
 
   bool HasKey(const std::string& key) const { return key >= start && (end.empty() || key < end); }
+  bool SharesKeysWith(const Selection& other) const {
+    return HasKey(other.start) || other.HasKey(start);
+  }
   // Returns the same range with other timestamps.
   Selection Between(uint64_t other_after, uint64_t other_until) const {
     return {start, end, other_after, other_until};

@@ -1,12 +1,15 @@
 #include "database/backup/cluster_history.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "clients/ctl/time_text.h"
 #include "common/base/status.h"
-#include "common/client/connection.h"
 #include "common/client/raw_status.h"
+#include "common/client/txn/blocking.h"
 #include "common/client/txn/change_page.h"
+#include "common/storage/raw_records.h"
+#include "common/storage/timestamp.h"
 #include "database/backup/remote_cluster.h"
 #include "database/history/deleted_ranges.h"
 
@@ -21,6 +24,19 @@ absl::StatusOr<Response> AskAboutHistory(ranges::ClusterCaller& scheduler, const
   TKV_RETURN_IF_ERROR(
       WaitFor(InlineExecutor(), scheduler.AskScheduler(path.c_str(), request, response)));
   return response;
+}
+
+std::vector<Selection> UnionOf(std::vector<Selection> ranges) {
+  std::ranges::sort(ranges, {}, &Selection::start);
+  std::vector<Selection> joined;
+  for (Selection& range : ranges) {
+    if (joined.empty() || (!joined.back().end.empty() && joined.back().end < range.start)) {
+      joined.push_back(std::move(range));
+    } else if (range.end.empty() || !joined.back().HasKey(range.end)) {
+      joined.back().end = std::move(range.end);
+    }
+  }
+  return joined;
 }
 
 }  // namespace
@@ -47,26 +63,55 @@ absl::StatusOr<uint64_t> ClusterHistory::Now() {
   return WaitFor(InlineExecutor(), cluster_->Timestamp());
 }
 
+absl::StatusOr<Timeline> ClusterHistory::TimelineAt(uint64_t now, uint64_t since) {
+  Timeline timeline = {.now = now, .date_ms = options_.clock->UnixMillis()};
+  schedulerpb::GetGCSafePointRequest request;
+  request.set_wants_clock_history(true);
+  schedulerpb::GetGCSafePointResponse response;
+  const char* const path = "/schedulerpb.Scheduler/GetGCSafePoint";
+  TKV_RETURN_IF_ERROR(WaitFor(InlineExecutor(), scheduler_->AskScheduler(path, request, response)));
+  timeline.clocks = response.clock_history();
+  timeline.CompareClocks(static_cast<int64_t>(MillisecondsOf(since)));
+  return timeline;
+}
+
 absl::StatusOr<ClusterHistory::Horizon> ClusterHistory::HorizonOf(const std::string& start,
                                                                   const std::string& end) {
-  // The scheduler forgets the breaks below the safe point, so ask for them first.
-  TKV_ASSIGN_OR_RETURN(const auto listed,
-                       AskAboutHistory<rangepb::DeletionResponse>(*scheduler_, "ListDeletions",
-                                                                  rangepb::DeletionRequest()));
-  TKV_ASSIGN_OR_RETURN(const uint64_t safe_point,
-                       WaitFor(InlineExecutor(), database_->OldestTimestamp()));
-  Horizon horizon = {safe_point,
-                     "the cluster has deleted its versions before " + DateText(safe_point)};
-  const auto add_break = [&](rangepb::DeletedRange::Cause cause, uint64_t timestamp) {
-    if (timestamp <= horizon.timestamp) return;
-    horizon = {timestamp, Concat("a range of the keys ", ranges::BreakText(cause, timestamp), " (",
-                                 DateText(timestamp), ")")};
-  };
-  add_break(rangepb::DeletedRange::Restore, listed.all().restored_at());
-  if (const auto* last = ranges::LastBreak(listed.all(), ranges::RangeOf(start, end))) {
-    add_break(last->cause(), last->timestamp());
+  TKV_ASSIGN_OR_RETURN(const rangepb::DeletedRanges breaks, ListBreaks());
+  return HorizonAmong(breaks, ranges::RangeOf(start, end));
+}
+
+absl::StatusOr<ClusterHistory::Breaks> ClusterHistory::BreaksAfter(uint64_t timestamp) {
+  TKV_ASSIGN_OR_RETURN(const rangepb::DeletedRanges all, ListBreaks());
+  rangepb::DeletedRanges others;
+  others.set_restored_at(all.restored_at());
+  Breaks breaks;
+  for (const rangepb::DeletedRange& one : all.ranges()) {
+    if (one.cause() != rangepb::DeletedRange::Deletion) {
+      *others.add_ranges() = one;
+    } else if (one.timestamp() > timestamp) {
+      breaks.deleted.push_back({one.start_key(), one.end_key()});
+      breaks.last_deletion = std::max(breaks.last_deletion, one.timestamp());
+    }
   }
-  return horizon;
+  breaks.deleted = UnionOf(std::move(breaks.deleted));
+  TKV_ASSIGN_OR_RETURN(breaks.horizon, HorizonAmong(others, ranges::RangeOf("", "")));
+  return breaks;
+}
+
+absl::StatusOr<bool> ClusterHistory::HasRawKeys() {
+  kvrpcpb::RawScanRequest request;
+  request.set_limit(1);
+  request.set_cf(kRawRecordsName);
+  do {
+    const auto response = connection_->Call(&Connection::Rpcs::RawScan, request);
+    // A student's store does not know the name. It keeps the format level too low for raw keys.
+    if (response.ok() && response->refusal() == kvrpcpb::BadRequest) return false;
+    TKV_RETURN_IF_ERROR(RawStatusOf(response));
+    if (!response->kvs().empty()) return true;
+    request.set_start_key(response->next_key());
+  } while (!request.start_key().empty());
+  return false;
 }
 
 absl::Status ClusterHistory::ReadPages(const Selection& changes, PageVisitor visit) {
@@ -91,6 +136,27 @@ absl::Status ClusterHistory::ReadChanges(const Selection& changes, ChangeVisitor
     for (kvextpb::Change& change : *page.mutable_changes()) TKV_RETURN_IF_ERROR(visit(change));
     return absl::OkStatus();
   });
+}
+
+absl::Status ClusterHistory::ReadData(const Selection& range, PageVisitor visit) {
+  constexpr size_t kDataPageBytes = 1 << 20;
+  kvextpb::ChangesResponse page;
+  size_t bytes = 0;
+  absl::Status visited;
+  const auto add = [&](std::string_view key, std::string_view value) {
+    if (!visited.ok()) return;
+    kvextpb::Change& change = *page.add_changes();
+    change.set_key(std::string(key));
+    change.set_value(std::string(value));
+    bytes += key.size() + value.size();
+    if (bytes < kDataPageBytes) return;
+    visited = visit(page);
+    page.Clear();
+    bytes = 0;
+  };
+  const blocking::Snapshot snapshot(database_->ReadAt(range.until));
+  TKV_RETURN_IF_ERROR(snapshot.ScanEach(range.start, range.end, add));
+  return visited.ok() ? visit(page) : visited;
 }
 
 absl::StatusOr<std::map<std::string, uint64_t>> ClusterHistory::Holds() {
@@ -122,12 +188,38 @@ absl::Status ClusterHistory::EndHold(const std::string& name) {
 
 absl::Status ClusterHistory::Connect() {
   options_.executor = timers_.get();
+  TKV_ASSIGN_OR_RETURN(connection_, Connection::Open(options_));
   TKV_ASSIGN_OR_RETURN(cluster_, GrpcCluster::Open(options_));
   const TransactionOptions limits = {.deadline = options_.deadline, .seed = options_.seed};
   database_ = std::make_unique<Database>(*cluster_, *options_.clock, *timers_, limits);
   services_ = std::make_unique<Services>(*cluster_, *options_.clock, *timers_, limits);
   scheduler_ = std::make_unique<ranges::ClusterCaller>(options_);
   return absl::OkStatus();
+}
+
+absl::StatusOr<rangepb::DeletedRanges> ClusterHistory::ListBreaks() {
+  TKV_ASSIGN_OR_RETURN(const auto listed,
+                       AskAboutHistory<rangepb::DeletionResponse>(*scheduler_, "ListDeletions",
+                                                                  rangepb::DeletionRequest()));
+  return listed.all();
+}
+
+absl::StatusOr<ClusterHistory::Horizon> ClusterHistory::HorizonAmong(
+    const rangepb::DeletedRanges& breaks, const rangepb::DeletedRange& keys) {
+  TKV_ASSIGN_OR_RETURN(const uint64_t safe_point,
+                       WaitFor(InlineExecutor(), database_->OldestTimestamp()));
+  Horizon horizon = {safe_point,
+                     "the cluster has deleted its versions before " + DateText(safe_point)};
+  const auto add_break = [&](rangepb::DeletedRange::Cause cause, uint64_t timestamp) {
+    if (timestamp <= horizon.timestamp) return;
+    horizon = {timestamp, Concat("a range of the keys ", ranges::BreakText(cause, timestamp), " (",
+                                 DateText(timestamp), ")")};
+  };
+  add_break(rangepb::DeletedRange::Restore, breaks.restored_at());
+  if (const auto* last = ranges::LastBreak(breaks, keys)) {
+    add_break(last->cause(), last->timestamp());
+  }
+  return horizon;
 }
 
 }  // namespace tinykv::ctl::backup

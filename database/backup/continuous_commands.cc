@@ -5,45 +5,25 @@
 
 #include <nlohmann/json.hpp>
 
-#include "absl/time/time.h"
 #include "common/base/mutex.h"
 #include "common/env/small_file.h"
 #include "common/storage/timestamp.h"
+#include "database/backup/clock_file.h"
 #include "database/backup/follow.h"
 #include "database/backup/replay.h"
+#include "database/backup/segment_file.h"
 #include "database/ctl/operator_commands.h"
 
 namespace tinykv::ctl {
 namespace {
 
-absl::Time TimeOfTimestamp(uint64_t timestamp) {
-  return absl::FromUnixMillis(static_cast<int64_t>(MillisecondsOf(timestamp)));
-}
-
-bool IsLocalTimeUtc(uint64_t timestamp) {
-  return absl::LocalTimeZone().At(TimeOfTimestamp(timestamp)).offset == 0;
-}
-
-uint64_t TimestampOfDate(const Session& session) {
-  return static_cast<uint64_t>(session.clock.UnixMillis() + 1) << kLogicalBits;
-}
-
-std::string AgoText(uint64_t seconds) {
-  if (seconds < 120) return Concat(seconds, " s ago");
-  const uint64_t minutes = seconds / 60;
-  if (minutes < 120) return Concat(minutes, " min ago");
-  const uint64_t hours = minutes / 60;
-  return hours < 48 ? Concat(hours, " h ", minutes % 60, " min ago")
-                    : Concat(hours / 24, " days ago");
-}
-
 absl::StatusOr<uint64_t> ChooseMoment(const backup::Catalog& catalog, const std::string& text,
-                                      uint64_t now) {
+                                      const Timeline& timeline) {
   const std::vector<backup::Span> spans = catalog.Spans();
   if (spans.empty()) return FailedPrecondition(catalog.folder, " has no finished full backup");
   if (text == "latest") return spans.back().last;
   if (!text.empty()) {
-    TKV_ASSIGN_OR_RETURN(const Period period, ParseStrictly(text, now));
+    TKV_ASSIGN_OR_RETURN(const Period period, ParsePeriod(text, timeline));
     // A span may end within the second that the user has named.
     for (const backup::Span& span : spans) {
       if (span.last >= period.first && span.last < period.last) return span.last;
@@ -52,12 +32,49 @@ absl::StatusOr<uint64_t> ChooseMoment(const backup::Catalog& catalog, const std:
   }
   // After a gap, the newest moment may show a cluster that was emptied, or is half restored.
   if (spans.size() == 1 && spans[0].last == catalog.end()) return spans[0].last;
-  return InvalidArgument(backup::CoverageText(catalog),
-                         "; it has a gap, so choose the moment with --at, or write --at latest");
+  return InvalidArgument("the backup has a gap, so choose the moment with --at, or write --at ",
+                         "latest; ", backup::CoverageText(catalog));
 }
 
-void PrintSpans(Session& session, const backup::Catalog& catalog) {
-  const uint64_t now = TimestampOfDate(session);
+// Says why the backup does not go on after `span`, and what that means for its files.
+void PrintGap(Session& session, const backup::Catalog& catalog, const backup::Span& span,
+              uint64_t next) {
+  const backup::Segment* gap = catalog.GapAfter(span.last);
+  if (gap == nullptr || gap->after >= next) return;
+  const auto cause = ReadSmallFile(PosixFileSystem(), catalog.PathOf(*gap));
+  session.out << "then a gap: " << session.Text(cause.value_or("the cause is unknown")) << '\n';
+  const std::chrono::milliseconds age(MillisecondsOf(catalog.end()) - MillisecondsOf(span.last));
+  if (catalog.keep.count() == 0 || age <= catalog.keep) return;
+  session.out << "the moments before it are kept until you delete "
+              << catalog.PathOfFull(span.first) << '\n';
+}
+
+// Names the keys that a span does not cover at all of its moments.
+absl::Status PrintBreaks(Session& session, const backup::Catalog& catalog,
+                         const backup::Span& span) {
+  for (const backup::Segment& segment : catalog.segments) {
+    if (!segment.has_break || segment.until <= span.first || segment.until > span.last) continue;
+    TKV_ASSIGN_OR_RETURN(const auto ranges,
+                         backup::ReadDeletedRanges(PosixFileSystem(), catalog, segment, {}));
+    for (const backup::Selection& range : ranges) {
+      if (session.json) {
+        session.PrintJson({{"deleted_start", session.Text(range.start)},
+                           {"deleted_end", session.Text(range.end)},
+                           {"after", Concat(range.after)},
+                           {"before", Concat(range.until)}});
+      } else {
+        session.out << "     except " << backup::KeysText(range) << " between "
+                    << DateText(range.after) << " and their deletion at " << DateText(range.until)
+                    << '\n';
+      }
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status PrintSpans(Session& session, const backup::Catalog& catalog) {
+  const Timeline timeline =
+      backup::TimelineOf(PosixFileSystem(), catalog, session.clock.UnixMillis());
   const std::vector<backup::Span> spans = catalog.Spans();
   for (const backup::Span& span : spans) {
     if (session.json) {
@@ -65,27 +82,66 @@ void PrintSpans(Session& session, const backup::Catalog& catalog) {
                          {"to", Concat(span.last)},
                          {"from_time", DateText(span.first)},
                          {"to_time", DateText(span.last)}});
-      continue;
+    } else {
+      session.out << "covers from " << MomentText(span.first, timeline) << "\n         to "
+                  << MomentText(span.last, timeline) << '\n';
     }
-    if (const backup::Segment* gap = catalog.GapBefore(span.first); gap && span != spans[0]) {
-      const auto cause = ReadSmallFile(PosixFileSystem(), catalog.PathOf(*gap));
-      session.out << "then a gap: " << session.Text(cause.value_or("the cause is unknown")) << '\n';
-    }
-    session.out << "covers from " << MomentText(span.first, now) << "\n         to "
-                << MomentText(span.last, now) << '\n';
+    TKV_RETURN_IF_ERROR(PrintBreaks(session, catalog, span));
+    const uint64_t next = span == spans.back() ? catalog.end() : (&span + 1)->first;
+    if (!session.json) PrintGap(session, catalog, span, next);
   }
   if (!session.json && !spans.empty() && spans.back().last < catalog.end()) {
     session.out << "the later changes, up to " << DateText(catalog.end())
                 << ", cannot be restored before a new full backup is finished\n";
   }
+  return absl::OkStatus();
 }
 
-// Returns what the problems of a verified catalog mean.
+// Returns the catalog, and says so if it ends before the last file.
+absl::StatusOr<backup::Catalog> ReadNamedCatalog(Session& session, const Arguments& arguments) {
+  auto catalog = backup::ReadCatalog(PosixFileSystem(), WithoutLastSlashes(arguments.directory));
+  if (catalog.ok() && catalog->segments_after_end > 0) {
+    session.err << "tinykv-ctl: this copy ends at " << DateText(catalog->end())
+                << ", because it has only some of the files that were added while it was made\n";
+  }
+  return catalog;
+}
+
+// Errors: kFailedPrecondition if the raw keys of `moment` are unknown, and no flag allows that.
+absl::Status CheckRawKeys(const Arguments& arguments, const backup::Catalog& catalog,
+                          uint64_t moment, const backup::Chain& chain) {
+  const backup::Manifest& full = chain.back().manifest;
+  if (arguments.without.raw_keys || (arguments.without.raw_changes && full.has_raw_records()) ||
+      !backup::LacksRawChanges(catalog, moment, chain)) {
+    return absl::OkStatus();
+  }
+  if (!full.has_raw_records()) {
+    return FailedPrecondition("the cluster had raw keys, but the last full backup has none; add ",
+                              "--without raw-keys to go on without them");
+  }
+  return FailedPrecondition(
+      "the backup has the raw keys of ", DateText(full.encoding.timestamp),
+      ", but not their later changes; add --without raw-changes to accept these old ones, which ",
+      "may include deleted keys, or --without raw-keys to leave them out");
+}
+
+// Does the same for the newest moment of a verified catalog. Either flag is enough here, because
+// new raw keys are in no full backup at first.
+absl::Status VerifyRawKeys(const Arguments& arguments, const backup::Catalog& catalog) {
+  if (catalog.fulls.empty() || arguments.without.raw_changes) return absl::OkStatus();
+  TKV_ASSIGN_OR_RETURN(const backup::Chain chain,
+                       backup::OpenFull(PosixFileSystem(), catalog, catalog.fulls.back()));
+  return CheckRawKeys(arguments, catalog, catalog.Spans().back().last, chain);
+}
+
+// Returns what the problems of a verified catalog mean. `problems` counts only those of its files.
 const char* ConsequenceOf(const backup::Catalog& catalog, size_t problems) {
   if (catalog.fulls.empty()) return "the backup cannot be restored";
+  if (problems == 0) return "only the keys of transactions can be restored as they were";
   const bool lacks_only_identity = catalog.name.empty() && problems == 1;
   return lacks_only_identity ? "no data is lost, but backup --follow needs this file to continue"
-                             : "only the moments above can be restored";
+                             : "only the moments above can be restored; copy the files back "
+                               "from a copy, or let backup --follow make a new full backup";
 }
 
 }  // namespace
@@ -96,9 +152,12 @@ ExitCode RunFollow(Session& session, const Arguments& arguments) {
     if (chosen) time = std::chrono::round<Time>(*chosen);
   };
   set(request.interval, arguments.interval);
-  set(request.retention.keep, arguments.keep);
-  set(request.retention.full_interval, arguments.full_interval);
+  set(request.full_interval, arguments.full_interval);
   set(request.hold, arguments.hold);
+  if (arguments.keep) request.keep = std::chrono::round<std::chrono::seconds>(*arguments.keep);
+  request.may_shorten_keep = arguments.is_confirmed;
+  request.may_lack_raw_changes = arguments.without.raw_keys || arguments.without.raw_changes;
+  request.has_raw_records = !arguments.without.raw_keys;
   Mutex mutex;
   request.on_note = [&](const std::string& text) {
     MutexLock lock(mutex);
@@ -108,21 +167,23 @@ ExitCode RunFollow(Session& session, const Arguments& arguments) {
   };
   ClientOptions options = session.options;
   options.clock = &session.clock;
-  session.deadline.BeginJob();
+  session.deadline.BeginEndlessJob();
   const PrivateFiles private_files;
   return session.Fail(backup::Follow(PosixFileSystem(), options, request));
 }
 
 ExitCode RunVerifyContinuous(Session& session, const Arguments& arguments) {
-  auto catalog = backup::ReadCatalog(PosixFileSystem(), WithoutLastSlashes(arguments.directory));
+  auto catalog = ReadNamedCatalog(session, arguments);
   if (!catalog.ok()) return session.Fail(catalog.status());
-  const std::vector<absl::Status> problems = backup::VerifyCatalog(PosixFileSystem(), *catalog);
+  std::vector<absl::Status> problems = backup::VerifyCatalog(PosixFileSystem(), *catalog);
+  const char* const consequence = ConsequenceOf(*catalog, problems.size());
+  if (absl::Status raw = VerifyRawKeys(arguments, *catalog); !raw.ok()) problems.push_back(raw);
   if (!session.json) {
     session.out << catalog->folder << ": continuous backup with "
                 << Counted(catalog->fulls.size(), "full backup") << '\n';
   }
-  PrintSpans(session, *catalog);
-  return ReportProblems(session, problems, ConsequenceOf(*catalog, problems.size()));
+  if (absl::Status shown = PrintSpans(session, *catalog); !shown.ok()) return session.Fail(shown);
+  return ReportProblems(session, problems, consequence);
 }
 
 bool IsContinuousBackup(const Arguments& arguments) {
@@ -133,41 +194,24 @@ absl::StatusOr<backup::Chain> OpenNamedMoment(Session& session, const Arguments&
                                               const KeySpan& range) {
   if (!arguments.bases.empty()) return InvalidArgument("--base: a continuous backup has no base");
   FileSystem& disk = PosixFileSystem();
-  TKV_ASSIGN_OR_RETURN(const backup::Catalog catalog,
-                       backup::ReadCatalog(disk, WithoutLastSlashes(arguments.directory)));
-  const uint64_t now = std::max(TimestampOfDate(session), catalog.end());
-  TKV_ASSIGN_OR_RETURN(const uint64_t moment, ChooseMoment(catalog, arguments.moment, now));
+  TKV_ASSIGN_OR_RETURN(const backup::Catalog catalog, ReadNamedCatalog(session, arguments));
+  const Timeline timeline = backup::TimelineOf(disk, catalog, session.clock.UnixMillis());
+  TKV_ASSIGN_OR_RETURN(const uint64_t moment, ChooseMoment(catalog, arguments.moment, timeline));
   const auto note = [&](const std::string& text) { session.err << "tinykv-ctl: " << text << '\n'; };
   const PrivateFiles private_files;
   TKV_ASSIGN_OR_RETURN(
       backup::Chain chain,
       backup::OpenMoment(disk, catalog, {range.start, range.end, 0, moment}, note));
+  if (range.start.empty() && range.end.empty()) {
+    TKV_RETURN_IF_ERROR(CheckRawKeys(arguments, catalog, moment, chain));
+  }
   if (session.json) return chain;
-  note(Concat("reading the data of ", MomentText(moment, now), ", timestamp ", moment));
-  if (const backup::Manifest& full = chain.back().manifest; full.has_raw_records()) {
+  note(Concat("reading the data of ", MomentText(moment, timeline), ", timestamp ", moment));
+  if (const backup::Manifest& full = chain.back().manifest;
+      full.has_raw_records() && !arguments.without.raw_keys) {
     note("the raw keys in the backup are those of " + DateText(full.encoding.timestamp));
   }
   return chain;
-}
-
-absl::StatusOr<Period> ParseStrictly(const std::string& text, uint64_t now) {
-  TKV_ASSIGN_OR_RETURN(const Period period, ParsePeriod(text, now));
-  if (period.lacks_zone && !IsLocalTimeUtc(now)) {
-    return InvalidArgument(Quote(text), " names no zone, and this machine does not use UTC; write ",
-                           Quote(text + " local"), " or ", Quote(text + " UTC"));
-  }
-  constexpr uint64_t kYear2001Ms = 1'000'000'000'000;
-  if (MillisecondsOf(period.last) >= kYear2001Ms) return period;
-  return InvalidArgument(Quote(text), " would be ", DateText(period.last),
-                         "; write 18:03, or 5m for five minutes ago, or a timestamp of TinyKV");
-}
-
-std::string MomentText(uint64_t timestamp, uint64_t now) {
-  const std::string local =
-      absl::FormatTime("%H:%M:%S %Z, ", TimeOfTimestamp(timestamp), absl::LocalTimeZone());
-  const uint64_t age_ms = MillisecondsOf(std::max(now, timestamp)) - MillisecondsOf(timestamp);
-  return Concat(DateText(timestamp), " (", IsLocalTimeUtc(timestamp) ? "" : local,
-                AgoText(age_ms / 1000), ")");
 }
 
 std::string WithoutLastSlashes(std::string folder) {

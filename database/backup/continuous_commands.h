@@ -25,12 +25,6 @@ bool IsContinuousBackup(const Arguments& arguments);
 absl::StatusOr<backup::Chain> OpenNamedMoment(Session& session, const Arguments& arguments,
                                               const KeySpan& range);
 
-// Does the same as ParsePeriod(), but refuses texts that are easily meant in another way: a time
-// without a zone unless this machine has UTC, and a number that is too small for a timestamp.
-absl::StatusOr<Period> ParseStrictly(const std::string& text, uint64_t now);
-// Returns a text such as "2027-01-04 14:03:00.000 UTC (15:03:00 CET, 20 min ago)".
-std::string MomentText(uint64_t timestamp, uint64_t now);
-
 std::string WithoutLastSlashes(std::string folder);
 
 // While a PrivateFiles exists, other users cannot read the files that this process creates.

@@ -18,18 +18,49 @@ uint64_t TimestampsIn(std::chrono::milliseconds time) {
   return static_cast<uint64_t>(time.count()) << kLogicalBits;
 }
 
-// Removes the segments up to `until`, except for the gap that ends there.
-absl::Status RemoveSegments(FileSystem& disk, const Catalog& catalog, uint64_t until) {
-  const std::string last_day = DirectoryOf(catalog.PathOf({.until = until}));
+bool IsInSpans(const std::vector<Span>& spans, uint64_t moment) {
+  return std::ranges::any_of(
+      spans, [moment](const Span& span) { return span.first <= moment && moment <= span.last; });
+}
+
+// Writes the gaps that tell a verification that the files between the spans are not missing.
+absl::Status MarkDeletions(FileSystem& disk, const Catalog& catalog, const std::vector<Span>& kept,
+                           uint64_t oldest) {
+  for (size_t index = 0; index < kept.size(); ++index) {
+    const uint64_t until = kept[index].first;
+    const uint64_t after = index == 0 ? until : kept[index - 1].last;
+    const bool is_marked = std::ranges::any_of(catalog.segments, [&](const Segment& one) {
+      return one.is_gap && one.after <= after && one.until == until;
+    });
+    if (is_marked || (index == 0 ? until > oldest : after >= until)) continue;
+    TKV_RETURN_IF_ERROR(WriteGap(disk, catalog, {after, until}, "older moments were deleted"));
+  }
+  return absl::OkStatus();
+}
+
+// Removes the segments up to `until`, except for those of the spans, and the gaps next to these.
+absl::Status RemoveSegments(FileSystem& disk, const Catalog& catalog, const std::vector<Span>& kept,
+                            uint64_t until) {
+  const auto day_of = [&](uint64_t moment) {
+    return DirectoryOf(catalog.PathOf({.until = moment}));
+  };
   std::set<std::string> days;
+  std::set<std::string> kept_days = {day_of(until)};
+  std::set<const Segment*> ends;
+  for (const Span& span : kept) {
+    kept_days.insert(day_of(span.first));
+    ends.insert(catalog.GapAfter(span.last));
+  }
   for (const Segment& segment : catalog.segments) {
-    if (segment.until > until || (segment.is_gap && segment.until == until)) continue;
-    const std::string path = catalog.PathOf(segment);
-    TKV_RETURN_IF_ERROR(disk.Remove(path));
-    days.insert(DirectoryOf(path));
+    if (segment.until > until) continue;
+    const bool is_inside =
+        IsInSpans(kept, segment.until) && (segment.is_gap || IsInSpans(kept, segment.until - 1));
+    const bool stays = is_inside || ends.contains(&segment);
+    (stays ? kept_days : days).insert(day_of(segment.until));
+    if (!stays) TKV_RETURN_IF_ERROR(disk.Remove(catalog.PathOf(segment)));
   }
   for (const std::string& day : days) {
-    if (day != last_day) TKV_RETURN_IF_ERROR(RemoveTree(disk, day));
+    if (!kept_days.contains(day)) TKV_RETURN_IF_ERROR(RemoveTree(disk, day));
   }
   return absl::OkStatus();
 }
@@ -40,8 +71,10 @@ absl::Status FullBackups::DeleteOld(uint64_t now) {
   TKV_ASSIGN_OR_RETURN(const Catalog catalog, ReadCatalog(disk_, folder_));
   const uint64_t oldest = now - std::min(now, TimestampsIn(retention_.keep));
   TKV_ASSIGN_OR_RETURN(const uint64_t needed, OldestNeeded(catalog, oldest));
+  if (needed == 0) return absl::OkStatus();
+  TKV_ASSIGN_OR_RETURN(const std::vector<Span> kept, KeptSpans(catalog, needed, oldest));
   for (const uint64_t full : catalog.fulls) {
-    if (full >= needed || full > oldest) break;
+    if (full > oldest || IsInSpans(kept, full)) continue;
     // The successor must be durable first. Readers must not see half of a full backup.
     const std::string unfinished = catalog.PathOfFull(full) + kUnfinishedSuffix;
     TKV_RETURN_IF_ERROR(disk_.SyncDirectory(folder_));
@@ -51,13 +84,9 @@ absl::Status FullBackups::DeleteOld(uint64_t now) {
     TKV_RETURN_IF_ERROR(RemoveTree(disk_, unfinished));
     on_note_("has deleted the full backup of " + DateText(full));
   }
-  // The gap tells a verification that the older files are not missing. The deletion must not
-  // depend on it, because the disk may be full.
-  absl::Status marked;
-  if (needed != 0 && needed <= oldest && catalog.GapBefore(needed) == nullptr) {
-    marked = WriteGap(disk_, catalog, {needed, needed}, "older moments were deleted");
-  }
-  TKV_RETURN_IF_ERROR(RemoveSegments(disk_, catalog, std::min(needed, oldest)));
+  // The deletion must not depend on the marks, because the disk may be full.
+  absl::Status marked = MarkDeletions(disk_, catalog, kept, oldest);
+  TKV_RETURN_IF_ERROR(RemoveSegments(disk_, catalog, kept, std::min(needed, oldest)));
   return marked;
 }
 
@@ -75,7 +104,8 @@ absl::Status FullBackups::MakeIfDue(const Maker& make) {
     if (is_due && begun == timestamp) continue;
     TKV_RETURN_IF_ERROR(RemoveTree(disk_, catalog.PathOfFull(begun) + kUnfinishedSuffix));
   }
-  if (!is_due) return absl::OkStatus();
+  // The name of a corrupted full backup is taken, so its successor waits for the next segment.
+  if (!is_due || timestamp <= distrusted_) return absl::OkStatus();
   const std::string unfinished = catalog.PathOfFull(timestamp) + kUnfinishedSuffix;
   if (absl::Status made = make(unfinished, timestamp); !made.ok()) {
     // Only an outage is worth continuing after. On a full disk, the segments need the space.
@@ -96,7 +126,8 @@ absl::Status FullBackups::MakeIfDue(const Maker& make) {
 
 uint64_t FullBackups::ChooseTimestamp(const Catalog& catalog, uint64_t base) const {
   const uint64_t end = catalog.end();
-  const uint64_t newest = std::max(given_up_, catalog.fulls.empty() ? 0 : catalog.fulls.back());
+  const uint64_t newest =
+      std::max({given_up_, distrusted_, catalog.fulls.empty() ? 0 : catalog.fulls.back()});
   const auto fits = [&](uint64_t one) { return one > newest && catalog.ReachFrom(one) == end; };
   for (const uint64_t begun : catalog.unfinished) {
     if (fits(begun)) return begun;
@@ -109,7 +140,7 @@ uint64_t FullBackups::ChooseTimestamp(const Catalog& catalog, uint64_t base) con
 
 absl::StatusOr<uint64_t> FullBackups::BaseOf(const Catalog& catalog) {
   for (auto full = catalog.fulls.rbegin(); full != catalog.fulls.rend(); ++full) {
-    if (catalog.ReachFrom(*full) < catalog.end()) break;
+    if (*full <= distrusted_ || catalog.ReachFrom(*full) < catalog.end()) break;
     TKV_ASSIGN_OR_RETURN(const bool is_intact, IsIntact(catalog, *full, /*is_thorough=*/false));
     if (is_intact) return *full;
   }
@@ -144,6 +175,26 @@ absl::StatusOr<uint64_t> FullBackups::OldestNeeded(const Catalog& catalog, uint6
     TKV_ASSIGN_OR_RETURN(const bool is_intact, IsIntact(catalog, *needed, /*is_thorough=*/true));
     if (is_intact) return *needed;
   }
+}
+
+absl::StatusOr<std::vector<Span>> FullBackups::KeptSpans(const Catalog& catalog, uint64_t needed,
+                                                         uint64_t oldest) {
+  std::vector<Span> kept;
+  for (auto first = catalog.fulls.begin(); first != catalog.fulls.end() && *first < needed;) {
+    const Segment* gap = catalog.GapAfter(*first);
+    if (gap == nullptr) break;
+    const auto end = std::ranges::upper_bound(catalog.fulls, gap->after);
+    // If all full backups of the period are corrupted, they all stay. Each may have other chunks.
+    auto last = *first > oldest ? first : end - 1;
+    for (; last != first; --last) {
+      TKV_ASSIGN_OR_RETURN(const bool is_intact, IsIntact(catalog, *last, /*is_thorough=*/true));
+      if (is_intact) break;
+    }
+    if (*last < needed) kept.push_back({*last, gap->after});
+    first = end;
+  }
+  kept.push_back({needed, UINT64_MAX});
+  return kept;
 }
 
 absl::StatusOr<bool> FullBackups::IsIntact(const Catalog& catalog, uint64_t full,

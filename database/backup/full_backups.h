@@ -6,12 +6,14 @@
 // Thread-safety: none. Another thread may add segments to the folder.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <functional>
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "common/env/clock.h"
@@ -37,9 +39,13 @@ class FullBackups {
         retention_(retention),
         on_note_(std::move(on_note)) {}
 
-  // Deletes what is too old at the timestamp `now`. The newest full backup always stays.
+  // Deletes what is too old at the timestamp `now`. The newest full backup always stays. So does
+  // the last one before each gap, with its changes, because the cluster may have lost their data.
   // Errors: those of the file system.
   absl::Status DeleteOld(uint64_t now);
+
+  // Relies on no full backup up to `moment` for the later moments, so a new one may become due.
+  void Distrust(uint64_t moment) { distrusted_ = std::max(distrusted_, moment); }
 
   // Returns the newest full backup from which the segments lead to the end of the backup, or 0.
   absl::StatusOr<uint64_t> FindBase();
@@ -54,6 +60,10 @@ class FullBackups {
   absl::StatusOr<bool> IsDue(const Catalog& catalog, uint64_t base);
   // Returns the oldest full backup that the moments from `oldest` on need, or 0.
   absl::StatusOr<uint64_t> OldestNeeded(const Catalog& catalog, uint64_t oldest);
+  // Returns the spans that stay: those before the full backup `needed` that end at a gap, and then
+  // one from `needed` on.
+  absl::StatusOr<std::vector<Span>> KeptSpans(const Catalog& catalog, uint64_t needed,
+                                              uint64_t oldest);
   // Returns false, and remembers it, if a full backup is damaged. `is_thorough` reads all tables.
   absl::StatusOr<bool> IsIntact(const Catalog& catalog, uint64_t full, bool is_thorough);
 
@@ -62,6 +72,7 @@ class FullBackups {
   const Retention retention_;
   const NoteSink on_note_;
   std::set<uint64_t> damaged_;
+  uint64_t distrusted_ = 0;
   uint64_t given_up_ = 0;  // the last full backup that has failed for good
 };
 

@@ -1,7 +1,10 @@
 #include "database/backup/replay.h"
 
 #include <algorithm>
+#include <iterator>
+#include <map>
 #include <memory>
+#include <ranges>
 #include <utility>
 
 #include "clients/ctl/time_text.h"
@@ -25,6 +28,77 @@ absl::StatusOr<Chain> OpenIntactFull(FileSystem& disk, const Catalog& catalog, u
   return chain;
 }
 
+// DeletionTimes knows when each key was last deleted with its history.
+class DeletionTimes {
+ public:
+  // The deletion is at `range.until`. Deletions may come in any order.
+  void Add(const Selection& range) {
+    const auto split = [&](const std::string& key) { return times_.emplace(key, Of(key)).first; };
+    const auto end = range.end.empty() ? times_.end() : split(range.end);
+    for (auto part = split(range.start); part != end; ++part) {
+      part->second = std::max(part->second, range.until);
+    }
+  }
+
+  // Returns 0 if the key was not deleted.
+  uint64_t Of(const std::string& key) const { return std::prev(times_.upper_bound(key))->second; }
+
+  // Returns the first deleted key from `key` on.
+  std::optional<std::string> NextFrom(const std::string& key) const {
+    if (Of(key) != 0) return key;
+    const auto next = times_.upper_bound(key);  // Each bound belongs to a deleted range.
+    return next == times_.end() ? std::nullopt : std::optional(next->first);
+  }
+
+ private:
+  std::map<std::string, uint64_t> times_ = {{"", 0}};  // Each time holds up to the next key.
+};
+
+std::vector<Segment> BreaksWithin(const Catalog& catalog, const Selection& changes) {
+  std::vector<Segment> breaks;
+  std::ranges::copy_if(catalog.segments, std::back_inserter(breaks), [&](const Segment& one) {
+    return one.has_break && one.until > changes.after && one.after < changes.until;
+  });
+  return breaks;
+}
+
+// Errors: kFailedPrecondition if a deletion has taken the selected keys of `changes.until` with it.
+absl::StatusOr<DeletionTimes> FindDeletions(FileSystem& disk, const Catalog& catalog,
+                                            const Selection& changes) {
+  DeletionTimes times;
+  for (const Segment& segment : BreaksWithin(catalog, changes)) {
+    TKV_ASSIGN_OR_RETURN(const auto deleted, ReadDeletedRanges(disk, catalog, segment, changes));
+    if (deleted.empty()) continue;
+    if (segment.until > changes.until) {
+      return FailedPrecondition(
+          "at ", DateText(changes.until), ", the backup lacks ", KeysText(deleted.front()),
+          ", which were deleted with their history; choose other keys, or --at ", segment.after,
+          " (", DateText(segment.after), ") before the deletion, or --at ", segment.until, " (",
+          DateText(segment.until), ") after it");
+    }
+    for (const Selection& range : deleted) times.Add(range);
+  }
+  return times;
+}
+
+// Adds a deletion for each selected key of the full backup that a deleted range has had.
+absl::Status DeleteFromFull(FileSystem& disk, const Chain& full, const Selection& changes,
+                            const DeletionTimes& times, ChangeSorter& sorter) {
+  const std::optional<std::string> first = times.NextFrom(changes.start);
+  if (!first || !changes.HasKey(*first)) return absl::OkStatus();
+  for (RecordSource records = ReadChain(disk, full, {.key = *first});;) {
+    TKV_ASSIGN_OR_RETURN(const std::optional<Record> record, records());
+    if (!record || record->position.family == kRawRecords) return absl::OkStatus();
+    const std::string& key = record->position.key;
+    if (!changes.HasKey(key) || !times.NextFrom(key)) return absl::OkStatus();
+    if (times.Of(key) == 0) continue;
+    kvextpb::Change deletion;
+    deletion.set_key(key);
+    deletion.set_commit_version(changes.after);
+    TKV_RETURN_IF_ERROR(sorter.Add(deletion));
+  }
+}
+
 // Returns the newest change of each key from `start` on.
 RecordSource NewestChanges(const std::shared_ptr<const ChangeSorter>& sorter, Position start) {
   return [sorter, changes = sorter->Read(),
@@ -46,8 +120,17 @@ absl::StatusOr<Chain> WithChanges(FileSystem& disk, const Catalog& catalog,
                                   const Selection& changes, Chain chain) {
   if (changes.after == changes.until) return chain;
   const auto sorter = std::make_shared<ChangeSorter>(disk);
-  TKV_RETURN_IF_ERROR(ReadSegments(disk, catalog, changes,
-                                   [&](kvextpb::Change& change) { return sorter->Add(change); }));
+  TKV_ASSIGN_OR_RETURN(const DeletionTimes times, FindDeletions(disk, catalog, changes));
+  const auto add = [&](kvextpb::Change& change) {
+    const bool is_erased = change.commit_version() < times.Of(change.key());
+    return is_erased ? absl::OkStatus() : sorter->Add(change);
+  };
+  TKV_RETURN_IF_ERROR(DeleteFromFull(disk, chain, changes, times, *sorter));
+  for (const Segment& segment : BreaksWithin(catalog, changes)) {
+    if (segment.until > changes.until) continue;
+    TKV_RETURN_IF_ERROR(ReadDataAfterBreak(disk, catalog, segment, changes, add));
+  }
+  TKV_RETURN_IF_ERROR(ReadSegments(disk, catalog, changes, add));
   chain.insert(chain.begin(),
                Backup{catalog.folder,
                       {.encoding = {true, changes.until}, .cluster_id = catalog.cluster_id},
@@ -115,12 +198,30 @@ absl::StatusOr<Chain> OpenMoment(FileSystem& disk, const Catalog& catalog, const
 }
 
 std::string CoverageText(const Catalog& catalog) {
-  std::string text;
-  for (const Span& span : catalog.Spans()) {
-    text += Concat(text.empty() ? "" : ", and", " from ", DateText(span.first), " to ",
-                   DateText(span.last));
+  constexpr size_t kLinesMax = 10;
+  const std::vector<Span> spans = catalog.Spans();
+  if (spans.empty()) return Concat(catalog.folder, " covers no moment");
+  const size_t omitted = spans.size() - std::min(spans.size(), kLinesMax);
+  std::string text = Concat(catalog.folder, " covers these moments:");
+  if (omitted > 0) text += Concat("\n  ", omitted, " older periods, which verify-backup lists");
+  for (const Span& span : spans | std::views::drop(omitted)) {
+    text += Concat("\n  from ", DateText(span.first), " to ", DateText(span.last), " (--at ",
+                   span.last, ')');
   }
-  return Concat(catalog.folder, text.empty() ? " covers no moment" : " covers the moments", text);
+  return text;
+}
+
+std::string KeysText(const Selection& keys) {
+  return Concat("the keys from ", Quote(keys.start),
+                keys.end.empty() ? " on" : Concat(" up to ", Quote(keys.end)));
+}
+
+bool LacksRawChanges(const Catalog& catalog, uint64_t moment, const Chain& chain) {
+  const auto has_seen_some = [moment](const Segment& segment) {
+    return segment.has_raw_keys && segment.after <= moment && moment <= segment.until;
+  };
+  return chain.back().manifest.has_raw_records() ||
+         std::ranges::any_of(catalog.segments, has_seen_some);
 }
 
 std::vector<absl::Status> VerifyCatalog(FileSystem& disk, Catalog& catalog) {

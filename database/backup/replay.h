@@ -25,8 +25,16 @@ absl::StatusOr<Chain> OpenFull(FileSystem& disk, const Identity& identity, uint6
 absl::StatusOr<Chain> OpenMoment(FileSystem& disk, const Catalog& catalog, const Selection& wanted,
                                  const NoteSink& on_note);
 
-// Returns a clause such as "backup covers the moments from A to B, and from C to D".
+// Returns "backup covers these moments:", and a line for each of the newest spans. So it must be
+// the end of a message.
 std::string CoverageText(const Catalog& catalog);
+
+// Returns a text such as: the keys from "a" up to "b"
+std::string KeysText(const Selection& keys);
+
+// Returns whether the cluster had raw keys at a covered moment, or at the full backup of `chain`,
+// which is the result of OpenMoment(). The backup then does not know those of the moment.
+bool LacksRawChanges(const Catalog& catalog, uint64_t moment, const Chain& chain);
 
 // Reads all files, and removes the damaged ones from `catalog`. Returns an error for each piece
 // that is damaged or missing.

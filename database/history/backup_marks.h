@@ -1,11 +1,11 @@
-// A continuous backup (docs/operate/undo.md) leaves a mark in the scheduler: the newest moment that
-// it can restore. The doctor and a metric read it, also long after the backup has stopped.
+// A continuous backup leaves a mark in the scheduler: the newest moment that it can restore. The
+// doctor and a metric read it, also long after the backup has stopped.
 //
 // The mark is a named hold that never expires. Its timestamp is that moment plus several centuries,
 // so it keeps no versions. Another hold does that, and expires. So schedulers need no new record.
 //
-// While its full backups keep failing, a backup renews a third hold, which expires soon otherwise.
-// Its timestamp is that of the last full backup, with the same offset.
+// While a backup has a problem, it renews a hold with one of the other suffixes, which expires soon
+// otherwise. Its timestamp has the same offset. database/backup/witnesses.h has a last kind.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,16 @@ namespace tinykv::ranges {
 
 inline constexpr uint64_t kMarkOffset = uint64_t{1} << 62;
 inline constexpr std::string_view kMarkSuffix = "/reached";
+// Full backups keep failing. The timestamp is that of the last one.
 inline constexpr std::string_view kFailureSuffix = "/failing";
+// A file is corrupted, unreadable or missing. The timestamp is that of the newest such file.
+inline constexpr std::string_view kCorruptionSuffix = "/corrupted";
+// The cluster has raw keys, and no flag allows the backup to lack their changes.
+inline constexpr std::string_view kRawKeysSuffix = "/raw-keys";
+
+// A restore sets a hold of this name at kMarkOffset before its first write, and ends it after its
+// last one. So the doctor knows that the cluster has only a part of a backup.
+inline constexpr char kRestoreMark[] = "unfinished-restore";
 
 struct BackupMark {
   std::string backup;  // the name of the backup, and of its other hold

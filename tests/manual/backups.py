@@ -3,10 +3,11 @@
 from .pages import Block
 from .roots import Terminal
 
-PAGE = "docs/operate/undo.md"
+PAGE = "docs/operate/continuous-backup.md"
 COPY_FILES = Block(PAGE, "scp -r")
 UNIT = Block(PAGE, "enable --now tinykv-backup")
 MANIFEST = Block(PAGE, "kubernetes-backup.yaml")
+UPDATE = Block(PAGE, "set image")
 COPY_VOLUME = Block(PAGE, "tar -C /backup")
 
 

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "clients/ctl/text_format.h"
 #include "database/backup/replay.h"
+#include "database/backup/segment_file.h"
 #include "tests/simulation/clients/shift.h"
 #include "tests/simulation/faults.h"
 
@@ -15,7 +17,7 @@ namespace {
 
 constexpr char kFollowed[] = "/dev/null/followed";
 
-// Files may vanish meanwhile. A finished file must never change.
+// Files may vanish meanwhile. A finished file in a subfolder must never change.
 void CopyNewFiles(Cluster& cluster, FileSystem& source, const std::string& from,
                   const std::string& to) {
   FileSystem& own = PosixFileSystem();
@@ -32,7 +34,8 @@ void CopyNewFiles(Cluster& cluster, FileSystem& source, const std::string& from,
       TKV_CHECK(WriteFileAtomically(own, path, *content).ok());
       Rest(cluster, std::chrono::milliseconds(20));
     } else if (*content != ReadFile(own, path).value()) {
-      Found("the finished file ", path, " has changed");
+      if (from != kFollowed) Found("the finished file ", path, " has changed");
+      TKV_CHECK(WriteFileAtomically(own, path, *content).ok());
     }
   }
   const std::vector<std::string> copied = own.List(to).value();
@@ -74,9 +77,10 @@ void ContinuousBackup::Follow() {
   follower_.disk().SetCapacity(Disk::kUsualBytes);
   Thread::Start(Process::Current(), "disturber", [this] { Disturb(); });
   while (!is_over_) {
-    const std::string command = Concat(
-        "backup --follow --to ", kFollowed, " --keep 30s --full-every ", random.Between(8, 30),
-        "s --interval ", random.Between(300, 2000), "ms --hold ", has_short_hold_ ? "2s" : "1h");
+    const std::string command =
+        Concat("backup --follow --to ", kFollowed, " --keep 30s --full-every ",
+               random.Between(8, 30), "s --interval ", random.Between(300, 2000), "ms --hold ",
+               has_short_hold_ ? "2s" : "1h", " --without raw-changes");
     // A short deadline lets faults interrupt it. It also ends if it cannot connect at the start.
     RunCtl(cluster_, command, std::chrono::seconds(random.OneIn(2) ? 2 : 0)).IgnoreError();
     Rest(cluster_, std::chrono::seconds(1));
@@ -125,25 +129,14 @@ void ContinuousBackup::Audit() {
                            waiting)) {
           return Unavailable("the copy does not cover ", wanted);
         }
-        return RunCtl(cluster_, Concat("verify-backup ", kCopy));
+        return RunCtl(cluster_, Concat("verify-backup --without raw-changes ", kCopy));
       },
       std::chrono::seconds(3));
 }
 
 absl::Status ContinuousBackup::CompareCopy() {
   TKV_ASSIGN_OR_RETURN(const ctl::backup::Catalog catalog, Copy());
-  const Plan& plan = cluster_.plan();
-  const bool may_have_gap =
-      has_short_hold_ || plan.Has(Feature::kRestore) || plan.Has(Feature::kRangeDeletion);
-  for (const ctl::backup::Segment& segment : catalog.segments) {
-    // At the very beginning, a crash can prevent the mark in the cluster.
-    const bool has_changes_before = std::ranges::any_of(catalog.segments, [&](const auto& one) {
-      return !one.is_gap && one.until == segment.after;
-    });
-    if (segment.is_gap && segment.after < segment.until && has_changes_before && !may_have_gap) {
-      Found("the continuous backup has a gap without a cause: ", catalog.PathOf(segment));
-    }
-  }
+  CheckGaps(catalog);
   for (const ctl::backup::Span& span : catalog.Spans()) {
     for (auto noted = snapshots_.lower_bound(span.first);
          noted != snapshots_.end() && noted->first <= span.last; noted = snapshots_.erase(noted)) {
@@ -153,23 +146,69 @@ absl::Status ContinuousBackup::CompareCopy() {
   return absl::OkStatus();
 }
 
+void ContinuousBackup::CheckGaps(const ctl::backup::Catalog& catalog) {
+  if (name_.empty()) name_ = catalog.name;
+  if (!catalog.name.empty() && catalog.name != name_) {
+    Found(
+        "the continuous backup has taken its cluster for another one, or has seen a second writer");
+  }
+  const std::vector<ctl::backup::Span> spans = catalog.Spans();
+  const auto is_covered = [&](uint64_t moment) {
+    return std::ranges::any_of(
+        spans, [&](const auto& span) { return span.first <= moment && moment <= span.last; });
+  };
+  const bool may_have_gap = has_short_hold_ || cluster_.plan().Has(Feature::kRestore);
+  std::set<uint64_t> ends;
+  for (const ctl::backup::Segment& gap : catalog.segments) {
+    if (!gap.is_gap || gap.after == 0 || gap.after == gap.until) continue;
+    if (!may_have_gap) {
+      Found("the continuous backup has a gap without a cause: ", catalog.PathOf(gap));
+    }
+    if (is_covered(gap.after)) ends.insert(gap.after);
+  }
+  for (const uint64_t end : ends) ++ends_[end];
+  for (const auto& [end, copies] : ends_) {
+    // One copy may have a file that the original loses in a power failure.
+    if (copies > 1 && !is_covered(end)) Found("the last moment before a gap is gone: ", end);
+  }
+}
+
 void ContinuousBackup::Compare(const ctl::backup::Catalog& catalog, uint64_t moment,
                                const Pairs& snapshot) {
   namespace backup = ctl::backup;
+  // Shortly before a range deletion, the backup has only the other keys.
+  std::vector<backup::Selection> unknown;
+  for (const backup::Segment& segment : catalog.segments) {
+    if (!segment.has_break || moment <= segment.after || moment >= segment.until) continue;
+    const auto ranges = backup::ReadDeletedRanges(PosixFileSystem(), catalog, segment, {}).value();
+    unknown.insert(unknown.end(), ranges.begin(), ranges.end());
+  }
+  const auto is_known = [&](const backup::Selection& keys) {
+    return std::ranges::none_of(unknown, [&](const auto& one) { return one.SharesKeysWith(keys); });
+  };
+  backup::Selection keys = {.until = moment};
+  if (!is_known(keys)) keys = {"a/bank/", "a/bank0", 0, moment};
+  if (!is_known(keys)) return;
   const auto chain =
-      backup::OpenMoment(PosixFileSystem(), catalog, {.until = moment}, [](const std::string&) {});
+      backup::OpenMoment(PosixFileSystem(), catalog, keys, [](const std::string&) {});
   if (!chain.ok()) {
     // The backup may have deleted old files during the copy.
-    if (!follower_.disk().Exists(backup::Identity{kFollowed}.PathOfFull(catalog.fulls.front())))
-      return;
+    const auto is_gone = [&](uint64_t full) {
+      return !follower_.disk().Exists(backup::Identity{kFollowed}.PathOfFull(full));
+    };
+    if (std::ranges::any_of(catalog.fulls, is_gone)) return;
     Found("cannot read the moment ", moment, " of a copy: ", MessageOf(chain.status()));
   }
   Pairs pairs;
-  backup::RecordSource records = backup::ReadChain(PosixFileSystem(), *chain, {});
+  backup::RecordSource records = backup::ReadChain(PosixFileSystem(), *chain, {.key = keys.start});
   while (std::optional<backup::Record> record = records().value()) {
-    if (record->position.family != backup::kRawRecords) pairs[record->position.key] = record->value;
+    const auto& [family, key] = record->position;
+    if (family == backup::kRawRecords || !keys.HasKey(key)) break;
+    pairs[key] = record->value;
   }
-  if (const auto key = FirstDifference(pairs, snapshot)) {
+  Pairs wanted = snapshot;
+  std::erase_if(wanted, [&](const auto& pair) { return !keys.HasKey(pair.first); });
+  if (const auto key = FirstDifference(pairs, wanted)) {
     Found("the continuous backup differs from the snapshot at ", moment, " at key ", Quote(*key));
   }
   std::string lines;

@@ -1,7 +1,8 @@
 // ContinuousBackup runs `tinykv-ctl backup --follow` on a machine that has all faults of clients,
 // and that also restarts and fills its disk by itself. An auditor notes snapshots of random
 // moments, and copies the folder file by file while it changes. Each copy must have these
-// snapshots.
+// snapshots. It must also keep the last moments before each gap, and a range deletion is no cause
+// for a gap.
 //
 // Thread-safety: none.
 #pragma once
@@ -39,6 +40,8 @@ class ContinuousBackup {
   void Audit();
   // Compares the snapshots that a new copy covers, and forgets them.
   absl::Status CompareCopy();
+  // Checks that the backup keeps its name and what precedes a gap, and that gaps have causes.
+  void CheckGaps(const ctl::backup::Catalog& catalog);
   void Compare(const ctl::backup::Catalog& catalog, uint64_t moment, const Pairs& snapshot);
   absl::Status NoteSnapshot(Database& database);
 
@@ -48,6 +51,8 @@ class ContinuousBackup {
   bool is_ending_ = false;
   bool is_over_ = false;
   std::map<uint64_t, Pairs> snapshots_;
+  std::string name_;
+  std::map<uint64_t, int> ends_;  // For each moment before a gap, the number of copies with it.
   Host& follower_;
   Host& auditor_;
 };

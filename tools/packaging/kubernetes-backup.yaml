@@ -1,4 +1,4 @@
-# An optional part of kubernetes.yaml: a continuous backup on a volume of its own. docs/operate/undo.md explains it.
+# An optional part of kubernetes.yaml: a continuous backup on a volume of its own. See docs/operate/continuous-backup.md.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: tinykv-backup}
@@ -26,9 +26,11 @@ spec:
       containers:
         - name: backup
           image: tinykv:local
-          command: [tinykv-ctl, backup, --follow, --to, /backup/tinykv, --keep, 7d]
+          command: [tinykv-ctl, backup, --follow, --to, /backup/tinykv]
           envFrom: [{configMapRef: {name: tinykv}}]
           env:
+            # The commands restore, dump and undo sort changes there. An emptyDir would block a drain.
+            - {name: TMPDIR, value: /backup}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: STORES, value: "tinykv-store.$(NAMESPACE).svc.cluster.local:20160"}
             - name: TINYKV_ADDRESS
@@ -43,11 +45,8 @@ spec:
           volumeMounts:
             - {name: backup, mountPath: /backup}
             - {name: secret, mountPath: /etc/tinykv, readOnly: true}
-            # The commands restore, dump and undo sort changes there.
-            - {name: temporary, mountPath: /tmp}
       volumes:
         - {name: secret, secret: {secretName: tinykv, defaultMode: 0440}}
-        - {name: temporary, emptyDir: {}}
   volumeClaimTemplates:
     - metadata: {name: backup}
       spec:
