@@ -18,6 +18,7 @@ from tinykv.workspace import here
 COMMAND = """
 import sys
 from pathlib import Path
+sys.path.append("tools")
 from tinykv import cli, workspace
 from tinykv.cost import command as cost
 from tests.clients import command as clients
@@ -48,7 +49,7 @@ class SandboxedTest(ScratchTest):
     def tinykv(self, *words: str | Path, typed: str = "") -> subprocess.CompletedProcess[str]:
         return subprocess.run(
             [sys.executable, "-c", COMMAND, self.root, *words],
-            cwd=here().tools,
+            cwd=here().root,
             input=typed,
             capture_output=True,
             text=True,

@@ -166,8 +166,13 @@ def install_tools(checks: Sequence[Check]) -> None:
 
 def run(workspace: Workspace, checks: Sequence[Check], record: Record, env: dict[str, str]) -> int:
     """Installs the packages of the build, while sudo can still ask, and runs the checks."""
-    toolchain.check()
-    setup.ensure(build.packages_for("release"))
+    try:
+        toolchain.check()
+        setup.ensure(build.packages_for("release"))
+    except Failure as failure:
+        report(failure)
+        say("0 passed, 1 failed")
+        return 1
     # A shell's background job ignores SIGINT. Its children would inherit this, and never stop.
     signal.signal(signal.SIGINT, signal.default_int_handler)
     env = env | {"PYTHON": sys.executable}

@@ -114,7 +114,7 @@ def tests(*, is_strict: bool) -> list[Check]:
             f"{pytest} {' '.join(CLUSTER_TESTS)} {flags('--deselect', of_clusters)}",
             Lane.WAITING,
             after=["servers"],
-            tools=["chromium", "curl", "ip"],
+            tools=["bwrap", "chromium", "curl", "ip"],
         ),
         Check("quick", "./tinykv test", after=["build"], tools=["clang-format-16"]),
         Check("walk", "./tinykv handout --walk; rm -r build/walk", after=["build"]),

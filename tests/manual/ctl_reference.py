@@ -1,6 +1,6 @@
 """Writes docs/reference/commands.md from the help of tinykv-ctl.
 
-Usage, in the folder tools: python3 -m tests.manual.ctl_reference [PROGRAM]
+Usage: PYTHONPATH=tools python3 -m tests.manual.ctl_reference [PROGRAM]
 """
 
 import re

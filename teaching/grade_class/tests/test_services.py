@@ -13,7 +13,7 @@ from unittest import mock
 
 from tests.tools.helpers import ScratchTest
 from tinykv import cli
-from tinykv.classroom import in_time
+from tinykv.classroom import exposed, in_time
 from tinykv.console import duration
 from tinykv.grade import verdicts
 from tinykv.grade.result import Report, TaskResult
@@ -67,7 +67,8 @@ class ServiceTest(ScratchTest):
         ignore = shutil.ignore_patterns("__pycache__", "soak", "cluster")
         shutil.copytree(here().tools / "tinykv", self.release / "tools/tinykv", ignore=ignore)
         with (self.release / "tools/tinykv/build.py").open("a") as file:
-            file.write(BUILD.format(f"#!{sys.executable}\nHOLES = {stand_in.HOLES!r}\n{PROGRAM}"))
+            head = f"#!{exposed.python()}\nHOLES = {stand_in.HOLES!r}"
+            file.write(BUILD.format(f"{head}\n{PROGRAM}"))
         with (self.release / "tools/tinykv/grade/guard.py").open("a") as file:
             file.write(GUARD)
 
