@@ -26,7 +26,7 @@ from .servers import SECONDS_MAX, Servers
 
 Commands = list[list[str]]
 
-WITHOUT = "--without=raw-keys,ttl"
+WITHOUT = "--without=column-families,raw-keys,ttl"
 
 # The tests expect the dump at the end.
 COMMANDS = [

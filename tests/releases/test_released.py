@@ -92,7 +92,7 @@ class ReleasedDataTest(ReleaseTest):
         with Servers(PROGRAMS, self.root) as servers:
             backup = str(self.root / "stage2/store/backups/old")
             servers.start_stage(2, "--cluster.new", "true", "--cluster.restore", backup)
-            self.assertEqual(servers.ctl("dump"), (0, self.answers(2)[-1][2]))
+            self.compare(servers, self.answers(2))
 
     def test_a_dump_is_loaded(self):
         dump = self.answers(self.stages[-1])[-1][2]
