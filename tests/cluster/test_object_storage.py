@@ -90,7 +90,8 @@ class ObjectStorageTest(UndoTest):
         self.wait_for_backup()
         self.type(self.upload)
         data, identity = self.data(), (self.root / "backup/CONTINUOUS").read_text()
-        stored = self.type('rclone lsf -R "store:$BUCKET"; rclone cat "store:$BUCKET" | tr -cd " -~"')
+        stored = self.type('rclone lsf -R "store:$BUCKET"')
+        stored += self.type('rclone cat "store:$BUCKET" | tr -cd " -~"')
         self.assertIn("RCLONE", stored)  # Each encrypted file begins with this.
         for text in (SECRET_VALUE, "CONTINUOUS", "changes-", "cluster"):
             self.assertNotIn(text, stored)
