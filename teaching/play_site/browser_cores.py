@@ -10,9 +10,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from tests.lint.names import targets_in
 from tinykv import packages, setup
 from tinykv.console import Failure, Step
-from tests.lint.names import targets_in
 from tinykv.process import cores, follow
 from tinykv.workspace import Workspace
 

@@ -12,7 +12,7 @@ from unittest import mock
 
 from tests.tools.helpers import ScratchTest, git
 from tinykv import cli
-from tinykv.classroom import autograde
+from tinykv.classroom import autograde, faults
 from tinykv.workspace import here
 
 STORAGE, RAW = "stage1-standalone/standalone_storage.cc", "stage1-standalone/raw_handlers.cc"
@@ -30,6 +30,21 @@ def report(read):
 if __name__ == "__main__" and sys.argv[1] == "grade":
     print(report(lambda name: pathlib.Path(name).read_text()))
 """
+# A release needs these files in a sandbox. They sign the report that its tools/main.py prints.
+SIGNING = {
+    faults.TABLE: "",
+    "tools/tinykv/classroom/inside.py": """\
+import hmac, runpy, sys
+def main():
+    secret = sys.stdin.buffer.read()
+    def signing(*words, file=None):
+        if not file:
+            words = [hmac.new(secret, f"{words[0]}\\n".encode(), "sha256").hexdigest(), words[0]]
+        print(*words, file=file, sep=" " if file else "\\n")
+    sys.argv[1:] = ["grade", *sys.argv[3:], "--seed-base", sys.argv[2]]
+    runpy.run_path("tools/main.py", {"print": signing}, "__main__")
+""",
+}
 TASK = """
 [[task]]
 id = "{0}"

@@ -16,10 +16,12 @@ from unittest import mock
 from tests.tools.browser import needs_browser, visit
 from tests.tools.helpers import ScratchTest, git
 from tinykv import cli
-from tinykv.classroom import autograde, sandbox
+from tinykv.classroom import autograde, faults, sandbox
 from tinykv.console import Failure
 from tinykv.files import with_umask
 from tinykv.workspace import Workspace, here
+
+from .stand_in import SIGNING
 
 MAIN = """\
 import json, pathlib, sys
@@ -52,6 +54,7 @@ holes = []
 limit_seconds = 10
 """
 RELEASE = {
+    **SIGNING,
     "HANDOUT": "made from 1\n",
     "course.toml": "[weights]\n2 = 1.5\n",
     "tools/main.py": MAIN,
@@ -112,6 +115,11 @@ class ClassTest(ScratchTest):
         self.out.chmod(0o1777)
         self.assertRaisesRegex(Failure, "is a folder for all accounts", self.grade)
         self.assertEqual(self.out.stat().st_mode & 0o7777, 0o1777)
+
+    def test_a_release_that_cannot_sign_its_reports_is_refused(self):
+        self.student("ann", RIGHT)
+        (self.root / "release" / faults.TABLE).unlink()
+        self.assertRaisesRegex(Failure, "older than version 1.2.0, run", self.grade)
 
     def test_points_are_weighted_and_feedback_has_the_secret_seed(self):
         self.student("right", RIGHT)

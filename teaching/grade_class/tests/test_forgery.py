@@ -8,7 +8,7 @@ import unittest
 from dataclasses import replace
 from pathlib import Path
 
-from tinykv.classroom import autograde, inside, kit, sandbox, services
+from tinykv.classroom import autograde, faults, inside, kit, sandbox, services
 from tinykv.classroom.marks import flags_of, marks_of, total
 from tinykv.console import Failure
 from tinykv.grade import inspection
@@ -218,6 +218,7 @@ def write_release(root):
         **{f"given/{Path(name).name}": (build / name).read_bytes() for name in given},
         SOURCE: WRONG,
         HEADER: DECLARATION,
+        faults.TABLE: "",
         "HANDOUT": "made from 1\n",
         "CMakeLists.txt": CMAKE.format(libraries=" ".join(libraries)),
         "graders/CMakeLists.txt": "add_library(tasks OBJECT tasks.cc)\n",

@@ -13,7 +13,7 @@ from unittest import mock
 
 from tests.tools.helpers import ScratchTest
 from tinykv import cli
-from tinykv.classroom import exposed, in_time
+from tinykv.classroom import exposed, faults, in_time
 from tinykv.console import duration
 from tinykv.grade import verdicts
 from tinykv.grade.result import Report, TaskResult
@@ -60,10 +60,11 @@ class ServiceTest(ScratchTest):
     def setUp(self):
         super().setUp()
         self.release = stand_in.write_release(self.root / "release")
-        (self.release / "tools/main.py").unlink()
+        (write(self.release, {faults.TABLE: ""}) / "tools/main.py").unlink()
         for name in ("tinykv", "environment.yml", "tools/main.py", "tools/toolchain.sh"):
             shutil.copy(here().root / name, self.release / name)
-        shutil.copy(here().root / "teaching/handout/files/report.py", self.release / "graders/classroom")
+        script = here().root / "teaching/handout/files/report.py"
+        shutil.copy(script, self.release / "graders/classroom")
         ignore = shutil.ignore_patterns("__pycache__", "soak", "cluster")
         shutil.copytree(here().tools / "tinykv", self.release / "tools/tinykv", ignore=ignore)
         with (self.release / "tools/tinykv/build.py").open("a") as file:

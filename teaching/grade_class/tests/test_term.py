@@ -65,7 +65,7 @@ class TermTest(stand_in.CourseTest):
             self.skipTest(str(failure))
         self.right = stand_in.RIGHT
         if not IS_REAL:
-            return stand_in.write_release(root)
+            return stand_in.write(stand_in.write_release(root), stand_in.SIGNING)
         tinykv(here().root, "start", root, "--through", "1")
         texts = {name: (here().root / name).read_text() for name in (STORAGE, RAW)}
         self.right = {name: f"// YOURS, part 1\n\n{holes.filled(t)}" for name, t in texts.items()}

@@ -313,7 +313,8 @@ class ThisCourseTest(ScratchTest):
             page = made[exercise_list.PAGE].content.decode()
             rows = [line[2:-2].split(" | ") for line in page.splitlines() if line[:3] == "| ["]
             files = [re.findall(r"\((.*)\)", row[0])[0] for row in rows]
-            self.assertCountEqual(files, tree.parts_of(made))
+            graded = [name for name, part in tree.parts_of(made).items() if one.is_graded(part)]
+            self.assertCountEqual(files, graded)
             for name, (_, holes_there, header, chapter, _) in zip(files, rows, strict=True):
                 self.assertTrue(holes_there and chapter and (header or name.endswith(".h")), name)
             self.assertLessEqual(set(re.findall(r"\]\((.*?)\)", page)), made.keys())
