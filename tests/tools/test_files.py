@@ -5,10 +5,21 @@ from __future__ import annotations
 import subprocess
 
 from tinykv.console import Failure
-from tinykv.files import listed, write_atomically
+from tinykv.files import listed, matching, present, write_atomically
 from tinykv.workspace import Workspace
 
 from .helpers import ScratchTest
+
+
+class PresentTest(ScratchTest):
+    def test_an_error_is_not_taken_for_a_missing_file(self) -> None:
+        file = self.file("folder/a.txt")
+        (self.root / "loop").symlink_to("loop")
+        self.assertEqual([present(one) for one in (file, file / "x")], [True, False])
+        self.assertEqual(matching(file.parent, "*.txt"), [file])
+        self.assertEqual(matching(self.root / "none", "*"), [])
+        self.assertRaises(OSError, present, self.root / "loop/a.txt")
+        self.assertRaises(OSError, matching, self.root / "loop", "*")
 
 
 class ListedTest(ScratchTest):

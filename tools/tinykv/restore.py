@@ -13,7 +13,7 @@ from pathlib import Path
 
 from . import cpp_text
 from .console import Failure, UsageError, say
-from .files import files_of_student
+from .files import files_of_student, present
 from .flags import Parser
 from .git import advice_for_missing
 from .grade import points
@@ -187,7 +187,7 @@ def keep_copy(workspace: Workspace, hole: str, file: Path) -> Path:
     folder = workspace.state / "restored"
     folder.mkdir(parents=True, exist_ok=True)
     names = (folder / f"{hole}-{number}{file.suffix}" for number in itertools.count(1))
-    copy = next(name for name in names if not name.exists())
+    copy = next(name for name in names if not present(name))
     copy.write_bytes(file.read_bytes())
     return copy
 

@@ -12,12 +12,14 @@ import re
 import secrets
 import shlex
 import shutil
+import stat
 import tempfile
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from tinykv.cluster import installed, security
 from tinykv.console import Failure, UsageError, report, say
+from tinykv.files import matching, present
 from tinykv.flags import Parser
 from tinykv.text import read_text
 from tinykv.workspace import Workspace, shown
@@ -122,12 +124,12 @@ def locked(folder: Path) -> Iterator[None]:
 
 def layout_for(folder: Path, options: argparse.Namespace) -> Layout:
     """Returns the layout that `folder` has, or a new one, with the changes of the flags."""
-    if (folder / layouts.FILE).exists():
+    if present(folder / layouts.FILE):
         old = layouts.load(folder)
         for name in ("ca.crt", "ca.key", "users"):
             if not (folder / name).is_file():
                 raise Failure(f"{shown(folder / name)} is missing; restore it from a copy")
-    elif any(not path.name.startswith(".draft-") for path in folder.glob("*")):
+    elif any(not path.name.startswith(".draft-") for path in matching(folder, "*")):
         raise Failure(f"{shown(folder)} has files, but no {layouts.FILE}; choose another --dir")
     elif options.renew:
         raise UsageError(f"--renew: {shown(folder)} has no cluster")
@@ -165,14 +167,14 @@ def zones_for(folder: Path, old: Layout, options: argparse.Namespace) -> dict[st
     if zones and (missing := [host for host in added if host not in zones]):
         raise UsageError(f"other hosts have a zone, so add --zone ZONE={missing[0]}")
     used = {zones.get(host) for host in old.schedulers}
-    if not (folder / layouts.FILE).exists() and len(used) < min(len({*zones.values()}), SCHEDULERS):
+    if not present(folder / layouts.FILE) and len(used) < min(len({*zones.values()}), SCHEDULERS):
         raise UsageError("the first three hosts get the schedulers; spread them over the zones")
     return zones
 
 
 def names_in(folder: Path) -> set[str]:
     """Returns the names of the subfolders, except hidden ones."""
-    return {path.name for path in folder.glob("[!.]*") if path.is_dir()}
+    return {path.name for path in matching(folder, "[!.]*") if stat.S_ISDIR(path.stat().st_mode)}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -186,7 +188,7 @@ class Draft:
 
     def add_all(self, hosts: Sequence[str], users: dict[str, str]) -> None:
         """Writes the files of these hosts and users, and of those that the folder has."""
-        if not (self.folder / layouts.FILE).exists():
+        if not present(self.folder / layouts.FILE):
             security.make_authority(self.root, CA_DAYS)
             self.write("users", "# NAME ROLE\n")
             self.write(".gitignore", "*\n")
@@ -247,7 +249,7 @@ class Draft:
         self.write(f"{place}/install", texts.install_script(self.layout, host))
         (self.root / place / "install").chmod(0o700)
         for role in texts.roles_of(self.layout, host):
-            if not (self.folder / place / f"{role}.toml").exists():
+            if not present(self.folder / place / f"{role}.toml"):
                 self.write(f"{place}/{role}.toml", texts.settings(self.layout, host, role))
 
     def add_secret(self) -> None:
@@ -269,7 +271,7 @@ class Draft:
         (self.root / place).mkdir(parents=True)
         shutil.copyfile(self.newest("ca.crt"), self.root / place / "ca.crt")
         old = [self.folder / place / f"{name}.{suffix}" for suffix in ("crt", "key")]
-        if self.renews or not all(file.exists() for file in old):
+        if self.renews or not all(map(present, old)):
             more = ["-CA", str(self.newest("ca.crt")), "-CAkey", str(self.newest("ca.key"))]
             for extension in extensions:
                 more += ["-addext", extension]
@@ -277,7 +279,7 @@ class Draft:
 
     def add_pkcs12(self, place: str, name: str) -> None:
         """Writes a user's file for browsers, unless it has the user's certificate already."""
-        if not (self.folder / place / "p12-password").exists():
+        if not present(self.folder / place / "p12-password"):
             # The keychain of macOS refuses an empty password.
             self.write(f"{place}/p12-password", secrets.token_hex(16) + "\n")
         password = self.newest(f"{place}/p12-password")
@@ -296,7 +298,7 @@ class Draft:
 
     def newest(self, name: str) -> Path:
         """Returns the file of the draft, or else that of the folder."""
-        return (self.root if (self.root / name).exists() else self.folder) / name
+        return (self.root if present(self.root / name) else self.folder) / name
 
     def write(self, name: str, text: str) -> None:
         """Adds a file to the draft."""

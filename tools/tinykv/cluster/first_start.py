@@ -8,7 +8,7 @@ import contextlib
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from ..files import write_atomically
+from ..files import present, write_atomically
 from . import owner
 from .arguments import pairs
 from .server import Plan
@@ -19,7 +19,7 @@ FILE = "first-start"
 
 def unfinished(data: Path) -> tuple[str, list[str]]:
     """Returns the cluster's number and servers if its first start was killed, or else nothing."""
-    is_unfinished = (data / FILE).is_file() and owner.has_data(data)
+    is_unfinished = present(data / FILE) and owner.has_data(data)
     words = (data / FILE).read_text(encoding="utf-8").split() if is_unfinished else []
     return "".join(words[:1]), words[1:]
 

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from ..console import UsageError
+from ..files import matching, present
 from . import address as addresses, first_start
 from .address import Address
 from .arguments import pairs, settings
@@ -41,7 +42,7 @@ class Group:
 
     def known(self) -> list[int]:
         """Returns the numbers of the servers that have data, or belong to a killed first start."""
-        names = {path.name for path in self.data.glob(f"{self.role}-[1-9]")}
+        names = {path.name for path in matching(self.data, f"{self.role}-[1-9]")}
         names.update(first_start.unfinished(self.data)[1])
         return [n for n in range(1, NUMBER_MAX + 1) if f"{self.role}-{n}" in names]
 
@@ -58,7 +59,7 @@ class Group:
             **more,
         }
         log = self.logs / f"{self.role}-{number}.log"
-        new_data = None if place.exists() else place
+        new_data = None if present(place) else place
         return Plan(self.program, words(flags), status, log, number, new_data, role=self.role)
 
     def static_plans(self, numbers: Sequence[int], may_join: bool) -> list[Plan]:
@@ -90,7 +91,7 @@ class Group:
             return str(1 + secrets.randbelow(2**53 - 1))  # The servers use the same range.
         file = self.data / CLUSTER_ID_FILE
         # Older versions of this script wrote no file, and all their clusters had the number 1.
-        return file.read_text().strip() if file.exists() else "1"
+        return file.read_text().strip() if present(file) else "1"
 
 
 def remember_cluster_id(plan: Plan) -> None:

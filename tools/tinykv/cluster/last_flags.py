@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from ..console import Failure, say, warn
-from ..files import write_atomically
+from ..files import present, write_atomically
 from ..text import read_text
 from ..workspace import Workspace, shown
 from . import address as addresses, arguments, installed, owner, plans, security
@@ -49,7 +49,7 @@ def save(workspace: Workspace, options: Options) -> None:
 
 def load(workspace: Workspace) -> Options | None:
     """Returns the options of the last start, or None if there was none."""
-    if not installed.ROOT or not path(workspace).exists():
+    if not installed.ROOT or not present(path(workspace)):
         return None
     try:
         values = json.loads(read_text(path(workspace)))

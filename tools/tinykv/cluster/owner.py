@@ -8,6 +8,7 @@ from pathlib import Path
 
 from .. import solution as solutions
 from ..console import Failure
+from ..files import matching, present
 from ..workspace import shown
 
 # This file in the data folder of a cluster names its solution. Other clusters have none.
@@ -16,13 +17,13 @@ FILE = "solution"
 
 def has_data(data: Path) -> bool:
     """Returns whether a server of a cluster has its folder in `data`."""
-    return any(data.glob("*-[1-9]"))
+    return any(matching(data, "*-[1-9]"))
 
 
 def check(data: Path, solution: str) -> None:
     """Raises a Failure if the folder has data of a cluster with other code."""
     file = data / FILE
-    owner = os.fsdecode(file.read_bytes()).removesuffix("\n") if file.is_file() else ""
+    owner = os.fsdecode(file.read_bytes()).removesuffix("\n") if present(file) else ""
     if owner == solution or not has_data(data):
         return
     remedy = f", or add {solutions.flags_of(owner)}" if owner and not solution else ""
@@ -37,5 +38,5 @@ def remember(data: Path, solution: str) -> None:
     if solution:
         data.mkdir(mode=0o700, parents=True, exist_ok=True)
         (data / FILE).write_bytes(os.fsencode(solution) + b"\n")
-    elif (data / FILE).is_file():
+    elif present(data / FILE):
         (data / FILE).unlink()

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ..console import UsageError
+from ..files import matching
 from ..solution import state_of
 from ..workspace import Workspace
 from . import address as addresses, installed, scheduled, security
@@ -155,7 +156,7 @@ def cluster_plans(workspace: Workspace, program: Path, options: Options) -> list
         )
         if needs_raw_port(workspace, options):
             found = [scheduled.with_raw_port(plan) for plan in found]
-    elif any(stores.data.glob("scheduler-*")):
+    elif matching(stores.data, "scheduler-*"):
         raise UsageError(f"the cluster in {stores.data} has a scheduler; remove --schedulers 0")
     else:
         numbers = range(1, (options.stores or STORES_DEFAULT) + 1)

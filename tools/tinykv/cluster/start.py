@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from ..console import Step, warn
+from ..files import present
 from ..workspace import Workspace
 from . import leader, plans, server, state
 from .server import Plan
@@ -114,7 +115,7 @@ def revive(workspace: Workspace, cluster: Cluster, program: Path) -> Cluster:
     for member in cluster.members:
         if member.alive():
             continue
-        if cluster.schedulers and member.role == "store" and not Path(member.data).exists():
+        if cluster.schedulers and member.role == "store" and not present(Path(member.data)):
             warn(f"{member.name} is left out, because its data was deleted")
             continue
         warn(f"{member.name} (pid {member.pid}) had died; starting it again")
