@@ -25,6 +25,9 @@ struct Additions {
   // Returns which transactions wait for locks. Writes a line for each store that does not answer.
   kvextpb::LockWaitsResponse (*read_lock_waits)(const ClientOptions& options,
                                                 std::ostream& warnings) = nullptr;
+  // Returns an error if a dump of `range` would lack data that the arguments do not exclude.
+  absl::Status (*check_dump)(Session& session, const Arguments& arguments,
+                             const KeySpan& range) = nullptr;
   // Keeps the versions of `timestamp` until the result is destroyed. Returns null if they are gone.
   absl::StatusOr<std::shared_ptr<void>> (*hold_for_dump)(Database& database, const Session& session,
                                                          uint64_t timestamp) = nullptr;

@@ -1,6 +1,7 @@
 #include "clients/ctl/arguments.h"
 
 #include <algorithm>
+#include <map>
 
 #include <CLI/CLI.hpp>
 
@@ -120,6 +121,26 @@ void AddColumnFamily(CLI::App& command, Arguments& arguments) {
       ->type_name("NAME");
 }
 
+void AddWithout(CLI::App& command, Arguments& arguments) {
+  Without& without = arguments.without;
+  const std::map<std::string, bool*> kinds = {{"raw-keys", &without.raw_keys},
+                                              {"raw-changes", &without.raw_changes},
+                                              {"column-families", &without.column_families},
+                                              {"ttl", &without.ttl},
+                                              {"missing-ranges", &without.missing_ranges},
+                                              {"last-writes", &without.last_writes}};
+  const auto set = [kinds](const std::vector<std::string>& names) {
+    for (const std::string& name : names) *kinds.at(name) = true;
+  };
+  command
+      .add_option_function<std::vector<std::string>>(
+          "--without", set, "Leave out this kind of data instead of failing; the error names it")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->check(CLI::IsMember(kinds).description(""))
+      ->type_name("KIND,…");
+}
+
 void AddLiteral(CLI::App& command, Arguments& arguments) {
   command.add_flag("--raw", arguments.literal, "Read and print keys and values without escapes");
   command.footer(kEscapesHelp);
@@ -145,6 +166,7 @@ void AddFourCommands(CLI::App& app, Arguments& arguments, Arguments::Access acce
   get->add_option("KEY", arguments.key)->required()->type_name("");
   get->add_option("--value-file", arguments.value_file,
                   "Write the value there, byte by byte; - for standard output")
+      ->check(RefuseUrl)
       ->type_name("FILE");
   add_read_options(*get);
 
@@ -156,6 +178,7 @@ void AddFourCommands(CLI::App& app, Arguments& arguments, Arguments::Access acce
           ->type_name("");
   put->add_option("--value-file", arguments.value_file,
                   "Read the value from there, byte by byte; - for standard input")
+      ->check(RefuseUrl)
       ->type_name("FILE")
       ->excludes(value);
   put->add_flag("--if-missing", arguments.expects_missing,
@@ -188,7 +211,7 @@ void AddMoment(CLI::App& command, const std::string& option, const std::string& 
                Arguments& arguments) {
   command.add_option(option, arguments.moment, description)->type_name("TIME");
   command.footer(Concat(command.get_footer(),
-                        "\nTIME is 18:03 or 18:03:15 (UTC), 18:03+01:00, '18:03 local', "
+                        "\nTIME is '18:03 local', '18:03:15 UTC', 18:03+01:00, "
                         "2026-12-27T18:03:15Z,\n5m for five minutes ago (ms, s, m, h, d), or a "
                         "timestamp."));
 }

@@ -40,6 +40,17 @@ struct FileOptions {
   std::string key_column = "key";
   std::string value_column = "value";
   bool keeps_backslashes = false;
+  bool drops_leases = false;  // of etcd's keys
+};
+
+// Without has the kinds of data that a copy may leave out, because --without names them.
+struct Without {
+  bool raw_keys = false;
+  bool raw_changes = false;      // since the last full backup of a continuous one
+  bool column_families = false;  // other than the default one
+  bool ttl = false;              // The keys are copied, but never expire.
+  bool missing_ranges = false;   // of which a stopped store has no replica
+  bool last_writes = false;      // that a stopped store cannot read or decide
 };
 
 struct Arguments {
@@ -95,6 +106,7 @@ struct Arguments {
   bool keys_only = false;
   bool counts = false;
   FileOptions file_options;
+  Without without;
   bool checks_first = true;  // whether load reads the whole file before it writes
   std::string directory;
   std::vector<std::string> bases;  // folders of backups
@@ -108,6 +120,7 @@ struct Arguments {
   bool only_deletions = false;
   bool overwrites = false;
   bool lists_all = false;
+  bool summarizes = false;
   std::vector<uint64_t> lost_stores;
   std::vector<std::string> servers;  // numbers or addresses
   bool is_confirmed = false;
@@ -185,6 +198,9 @@ void AddTtl(CLI::App& command, Arguments& arguments);
 void AddColumnFamily(CLI::App& command, Arguments& arguments);
 void AddLiteral(CLI::App& command, Arguments& arguments);
 void AddRange(CLI::App& command, const std::string& first, Arguments& arguments);
+
+// Adds --without KIND[,KIND], which fills `arguments.without`.
+void AddWithout(CLI::App& command, Arguments& arguments);
 
 // Returns a text such as `; did you mean "get"?` for `words` that `app` has not expected, or "".
 std::string SuggestionFor(const CLI::App& app, const std::vector<std::string>& words);

@@ -38,7 +38,10 @@ void AddLoadCommand(CLI::App& app, Arguments& arguments) {
                                   arguments, &RunLoad);
   FileOptions& file = arguments.file_options;
   AddColumnFamily(*load, arguments);
-  load->add_option("FILE", arguments.file, "- for standard input")->required()->type_name("");
+  load->add_option("FILE", arguments.file, "- for standard input")
+      ->check(RefuseUrl)
+      ->required()
+      ->type_name("");
   load->add_option("--format", file.format, "Needed if the content does not show it")
       ->check(CLI::IsMember({"dump", "tsv", "csv", "json", "scan"}));
   load->add_flag("--raw", file.keeps_backslashes, "Keep backslashes as they are");
@@ -56,6 +59,7 @@ void AddLoadCommand(CLI::App& app, Arguments& arguments) {
   load->add_option("--value-column", file.value_column, "The same for values")
       ->type_name("NAME")
       ->capture_default_str();
+  AddWithout(*load, arguments);
   load->add_flag("!--no-check", arguments.checks_first,
                  "Write at once, without reading the whole file first");
   load->footer(
@@ -95,7 +99,9 @@ void AddTransferCommands(CLI::App& app, Arguments& arguments) {
   CLI::App* dump = AddDataCommand(
       app, "dump", "Write keys and values to a TSV file that load reads", arguments, &RunDump);
   AddColumnFamily(*dump, arguments);
+  AddWithout(*dump, arguments);
   dump->add_option("FILE", arguments.file, "Is overwritten; - for standard output")
+      ->check(RefuseUrl)
       ->type_name("")
       ->capture_default_str();
   dump->add_option("--start", arguments.start, "The first key")->type_name("KEY");

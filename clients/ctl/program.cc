@@ -110,7 +110,7 @@ void AddGlobalOptions(CLI::App& app, GlobalOptions& options) {
               "example 500ms or 1m [5s; 2m for a step]");
   const auto add_file = [&](const char* flag, const char* variable, std::string& path,
                             const char* help) {
-    app.add_option(flag, path, help)->type_name("FILE")->envname(variable);
+    app.add_option(flag, path, help)->check(RefuseUrl)->type_name("FILE")->envname(variable);
   };
   add_file("--tls-ca", "TINYKV_TLS_CA", options.tls.ca, "Use TLS, and trust this authority");
   add_file("--tls-certificate", "TINYKV_TLS_CERTIFICATE", options.tls.certificate,
@@ -153,7 +153,10 @@ std::optional<std::filesystem::path> FolderOfRunningCluster() {
   std::error_code error;  // The current folder may have been deleted.
   for (std::filesystem::path place = std::filesystem::current_path(error); !error;
        place = place.parent_path()) {
-    if (PosixFileSystem().Exists(place / ".tinykv" / "cluster.json")) return place / ".tinykv";
+    // A folder that the user may not enter has no cluster of this user. The caller reports other
+    // errors, because the next folder may have another cluster.
+    const auto found = PathExists(PosixFileSystem(), place / ".tinykv" / "cluster.json");
+    if (found.value_or(!absl::IsPermissionDenied(found.status()))) return place / ".tinykv";
     if (!place.has_relative_path()) break;
   }
   return std::nullopt;

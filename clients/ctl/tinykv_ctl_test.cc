@@ -170,9 +170,21 @@ TEST_F(TinyKvCtl, StopsReadingAtTheLimit) {
   EXPECT_TRUE(Contains(Run({"--token-file", Path("huge"), "get", "k"}).err, "16 MiB"));
 }
 
+TEST_F(TinyKvCtl, RefusesAUrlInPlaceOfAFile) {
+  for (const auto& words :
+       std::vector<std::vector<std::string>>{{"dump", "s3://bucket/x"},
+                                             {"load", "https://host/x"},
+                                             {"get", "k", "--value-file", "file:///x"},
+                                             {"--token-file", "gs://bucket/x", "get", "k"}}) {
+    const Result r = Run(words);
+    EXPECT_EQ(r.exit, 2);
+    EXPECT_TRUE(Contains(r.err, "is a URL"));
+  }
+}
+
 TEST_F(TinyKvCtl, KeepsADumpPrivate) {
   using std::filesystem::perms;
-  EXPECT_TRUE(Contains(Run({"dump", Path("d")}).err, "leaves out times to live"));
+  EXPECT_EQ(Run({"dump", Path("d")}).exit, 0);
   EXPECT_EQ(std::filesystem::status(Path("d")).permissions(),
             perms::owner_read | perms::owner_write);
 }
@@ -261,8 +273,9 @@ TEST_F(TinyKvCtl, LoadsWhatItDumped) {
   EXPECT_EQ(Run({"load", Path("dump.tsv")}).exit, 0);
   EXPECT_EQ(store_.contents(ColumnFamily::kDefault), loaded);
 
-  EXPECT_EQ(Run({"dump"}).out, ReadFile(Path("dump.tsv")));
-  EXPECT_EQ(Run({"dump", "--start", "a", "--end", "b"}).out, "aa\ta\\x09\\x0aa\n");
+  EXPECT_EQ(Run({"dump", "--cf", "default"}).out, ReadFile(Path("dump.tsv")));
+  EXPECT_EQ(Run({"dump", "--cf", "default", "--start", "a", "--end", "b"}).out,
+            "aa\ta\\x09\\x0aa\n");
 }
 
 TEST_F(TinyKvCtl, KeepsTheOldFileIfADumpFails) {
@@ -275,7 +288,7 @@ TEST_F(TinyKvCtl, KeepsTheOldFileIfADumpFails) {
   // Let the store fail after the first page.
   store_.LimitPages(1);
   store_.Follow({.healthy = 1, .failing = 100, .failure = ToyStore::Failure::kRefusal});
-  const Result r = Run({"dump", Path("dump.tsv")});
+  const Result r = Run({"dump", Path("dump.tsv"), "--without", "column-families,ttl"});
   EXPECT_EQ(r.exit, 2);
   EXPECT_TRUE(Contains(r.err, "failed after 1 records"));
   EXPECT_EQ(ReadFile(Path("dump.tsv")), "a\tv\nb\tv\n");
@@ -287,7 +300,7 @@ TEST_F(TinyKvCtl, DoesNotLoadTheOutputOfAFailedDump) {
   for (const char* key : {"a", "b"}) Run({"raw", "put", key, "v"});
   store_.LimitPages(1);
   store_.Follow({.healthy = 1, .failing = 1, .failure = ToyStore::Failure::kRefusal});
-  const Result dumped = Run({"dump"});
+  const Result dumped = Run({"dump", "--without", "column-families,ttl"});
   EXPECT_EQ(dumped.exit, 2);
   EXPECT_TRUE(Contains(Run({"load", "-", "--cf", "lock"}, dumped.out).err, "cut off"));
   EXPECT_TRUE(store_.contents(ColumnFamily::kLock).empty());

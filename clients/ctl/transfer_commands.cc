@@ -16,6 +16,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/cleanup/cleanup.h"
+#include "clients/ctl/additions.h"
 #include "clients/ctl/commands.h"
 #include "clients/ctl/key_access.h"
 #include "clients/ctl/load/pair_file.h"
@@ -82,6 +83,7 @@ absl::Status Load(Session& session, const Arguments& arguments, std::istream& in
   TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
   session.deadline.BeginJob();
   FileOptions options = arguments.file_options;
+  options.drops_leases = arguments.without.ttl;
   absl::Status status;
   if (arguments.verify_dump != nullptr && arguments.checks_first && arguments.file != "-") {
     const absl::StatusOr<bool> is_dump = arguments.verify_dump(arguments.file, session.err);
@@ -156,8 +158,10 @@ absl::StatusOr<std::filesystem::path> FollowLinks(const std::string& name) {
   for (int links = 0; !error && links <= kLinksMax; ++links) {
     path = std::filesystem::canonical(path.parent_path(), error) / path.filename();
     if (error) break;
-    if (IsDescriptor(path) || lstat(path.c_str(), &file) != 0 || !S_ISLNK(file.st_mode))
-      return path;
+    if (IsDescriptor(path)) return path;
+    const bool exists = lstat(path.c_str(), &file) == 0;
+    if (!exists && errno != ENOENT) return ErrnoStatus("open", name, errno);
+    if (!exists || !S_ISLNK(file.st_mode)) return path;
     path = path.parent_path() / std::filesystem::read_symlink(path, error);
   }
   return ErrnoStatus("open", name, error ? error.value() : ELOOP);
@@ -176,6 +180,7 @@ absl::Status DumpToFile(const std::string& path, const Arguments& arguments, Dum
                         const Sums& sums) {
   struct stat old = {};
   const bool exists = stat(path.c_str(), &old) == 0;
+  if (!exists && errno != ENOENT) return ErrnoStatus("open", path, errno);
   // Write directly to a device or a pipe, because a rename would replace it.
   if (IsDescriptor(path) || (exists && !S_ISREG(old.st_mode))) return AppendDump(path, write);
   std::string draft = Concat(path, ".XXXXXX.tmp");
@@ -186,6 +191,13 @@ absl::Status DumpToFile(const std::string& path, const Arguments& arguments, Dum
     unlink(draft.c_str());  // It no longer exists after a success.
   };
   TKV_RETURN_IF_ERROR(AppendDump(draft, write));
+  // An empty cluster may have replaced a lost one, and the old dump may be all that is left.
+  const bool is_of_all =
+      arguments.start.empty() && arguments.end.empty() && !arguments.column_family_name;
+  if (is_of_all && sums.records == 0 && old.st_size > 0) {
+    return FailedPrecondition("there are no keys to dump, and ", path,
+                              " is not empty; to replace it with an empty dump, delete it first");
+  }
   // A file system without modes shows the same one for all files, and may refuse to change it.
   const mode_t mode = (old.st_mode & 0666) | 0600;
   struct stat written = {};
@@ -249,20 +261,22 @@ ExitCode RunLoad(Session& session, const Arguments& arguments) {
 
 ExitCode RunDump(Session& session, const Arguments& arguments) {
   std::unique_ptr<KeyAccess> keys;
-  std::string left_out = "older versions, and raw keys (--cf)";
+  const auto check = session.additions.check_dump;
+  std::string left_out;
   const auto scan = [&](const KeySpan& range) -> absl::StatusOr<KeyAccess::PageSource> {
     session.deadline.SkipLocalWork();  // A named pipe may have had no reader yet.
     TKV_ASSIGN_OR_RETURN(keys, OpenKeys(session, arguments));
     session.deadline.BeginJob();
-    if (keys->column_family()) left_out = "times to live, and the other column families (--cf)";
+    if (check != nullptr) {
+      TKV_RETURN_IF_ERROR(check(session, arguments, range));
+    } else {
+      left_out = keys->column_family() ? "times to live, and the other column families (--cf)"
+                                       : "older versions, and raw keys (--cf)";
+    }
     TKV_RETURN_IF_ERROR(keys->HoldForDump());
     return keys->Scan(range.start, range.end, kDumpPagePairs);
   };
-  const ExitCode code = DumpPages(session, arguments, scan, left_out);
-  // Hand-outs have neither the sums of dumps nor this command.
-  if (code == ExitCode::kOk && !session.json && arguments.publish_dump != nullptr)
-    session.err << "backup --to FOLDER keeps all current data, and is restored faster\n";
-  return code;
+  return DumpPages(session, arguments, scan, left_out);
 }
 
 ExitCode DumpPages(Session& session, const Arguments& arguments, Scanner scan,
@@ -282,13 +296,15 @@ ExitCode DumpPages(Session& session, const Arguments& arguments, Scanner scan,
       to_out ? write(session.out) : DumpToFile(*path, arguments, write, sums);
   sums.seconds = SecondsSince(start, session.clock);
   if (!status.ok()) {
-    const std::string rest = Concat("; the dump has failed after ", sums.records, " records");
+    const std::string rest =
+        sums.records == 0 ? "" : Concat("; the dump has failed after ", sums.records, " records");
     return session.Fail(MakeStatus(status.code(), Concat(MessageOf(status), rest)), SumsJson(sums));
   }
   if (session.json) {
     session.PrintJson(SumsJson(sums));
   } else {
-    session.err << SumsText("dumped", sums) << "the dump leaves out " << left_out << '\n';
+    session.err << SumsText("dumped", sums);
+    if (!left_out.empty()) session.err << "the dump leaves out " << left_out << '\n';
   }
   return ExitCode::kOk;
 }

@@ -177,6 +177,12 @@ absl::Status CheckStoreProof(const ServerConfig::Security& security, int stage) 
 }  // namespace
 
 absl::Status CheckServerConfig(const ServerConfig& server) {
+  const auto& security = server.security;
+  for (const std::string& path :
+       {server.data, server.cluster.restore, security.ca, security.key, security.certificate,
+        security.secret_file, security.users_file}) {
+    if (const std::string error = RefuseUrl(path); !error.empty()) return InvalidArgument(error);
+  }
   TKV_RETURN_IF_ERROR(CheckTls(server.security));
   TKV_RETURN_IF_ERROR(CheckExposure(server));
   const ServerConfig::Limits& limits = server.limits;

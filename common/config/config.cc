@@ -295,4 +295,11 @@ std::string FormatDuration(Duration duration) {
                         std::span(kTimeUnits).subspan(1));
 }
 
+std::string RefuseUrl(const std::string& path) {
+  const size_t slash = path.find('/');
+  const bool is_url = slash != std::string::npos && slash > 1 && path.substr(slash - 1, 3) == "://";
+  if (!is_url) return "";
+  return Concat(Quote(path), " is a URL, but TinyKV needs a path on this machine");
+}
+
 }  // namespace tinykv

@@ -96,4 +96,8 @@ std::string FormatSize(uint64_t bytes);
 // Formats a duration in the same way, such as "5s".
 std::string FormatDuration(Duration duration);
 
+// Returns an error message if `path` is a URL such as s3://bucket, and "" otherwise. Every setting
+// or option that names a file or a folder needs this check, or it would use a local folder "s3:".
+std::string RefuseUrl(const std::string& path);
+
 }  // namespace tinykv

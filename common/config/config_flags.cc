@@ -85,6 +85,7 @@ struct CommandLine {
     app.add_flag("-h,--help", help, "Print this and exit");
     app.add_flag("--version", version, "Print the version and exit");
     app.add_option("--config", config_file, "Read settings from this TOML file; flags win over it")
+        ->check(RefuseUrl)
         ->type_name("FILE");
     app.add_flag("--check-config", check_config, "Check the configuration and exit");
     for (const Config::Key& key : config.keys()) {

@@ -92,7 +92,8 @@ absl::StatusOr<std::unique_ptr<FileLock>> Claim(FileSystem& file_system, const s
   // Check again under the lock, because another server may have changed the directory.
   TKV_RETURN_IF_ERROR(CheckContent(file_system, path, stage));
   const std::string identity = JoinPath(path, kIdentityName);
-  if (!file_system.Exists(identity)) {
+  TKV_ASSIGN_OR_RETURN(const bool has_identity, PathExists(file_system, identity));
+  if (!has_identity) {
     TKV_RETURN_IF_ERROR(WriteFileAtomically(file_system, identity, IdentityText(stage)));
   }
   return lock;

@@ -10,6 +10,8 @@
 #include "database/backup/continuous_commands.h"
 #include "database/backup/remote_cluster.h"
 #include "database/backup/transfer.h"
+#include "database/ctl/dump_check.h"
+#include "database/ctl/interrupt_note.h"
 #include "database/ctl/operator_commands.h"
 
 namespace tinykv::ctl {
@@ -75,6 +77,19 @@ absl::StatusOr<backup::Chain> OpenNamedData(Session& session, const Arguments& a
                          "; backup --follow covers all moments");
 }
 
+// A backup of an earlier moment would get the raw keys of the present.
+absl::Status CheckHasNoRawKeys(const Session& session) {
+  ClientOptions options = session.options;
+  options.clock = &session.clock;
+  TKV_ASSIGN_OR_RETURN(backup::RecordSource raw_keys,
+                       backup::ReadRawKeys(options, {.family = backup::kRawRecords}, std::nullopt));
+  TKV_ASSIGN_OR_RETURN(const std::optional<backup::Record> first, raw_keys());
+  if (!first) return absl::OkStatus();
+  return FailedPrecondition(
+      "--at: the cluster has raw keys, which have no past; leave out --at, or add --without "
+      "raw-keys");
+}
+
 absl::StatusOr<backup::Manifest> BackUpToFolder(Session& session, const Arguments& arguments) {
   if (IsContinuousBackup(arguments)) {
     return FailedPrecondition(arguments.directory,
@@ -91,7 +106,12 @@ absl::StatusOr<backup::Manifest> BackUpToFolder(Session& session, const Argument
   }
   TransferRun run(session, "backup");
   TKV_ASSIGN_OR_RETURN(const backup::Transfer transfer, run.Open());
+  request.has_raw_records = !arguments.without.raw_keys;
+  if (!request.moment.empty() && request.has_raw_records && transfer.cluster.has_transactions()) {
+    TKV_RETURN_IF_ERROR(CheckHasNoRawKeys(session));
+  }
   const PrivateFiles private_files;
+  const InterruptNote note("the backup is not finished; the same command continues it");
   return backup::WriteBackup(transfer, request);
 }
 
@@ -106,16 +126,24 @@ void NoteOtherFiles(Session& session, const backup::Chain& chain) {
 }
 
 absl::StatusOr<backup::Totals> RestoreFolder(Session& session, const Arguments& arguments) {
-  const auto chain = OpenNamedData(session, arguments, {});
+  auto chain = OpenNamedData(session, arguments, {});
   if (!chain.ok()) {
-    return WithMessage(chain.status(), Concat(MessageOf(chain.status()), "; nothing was written"));
+    const std::string text(MessageOf(chain.status()));
+    return WithMessage(chain.status(),
+                       Concat(text, text.contains('\n') ? "\n" : "; ", "nothing was written"));
   }
   NoteOtherFiles(session, *chain);
+  for (backup::Backup& one : *chain) {
+    while (arguments.without.raw_keys && one.manifest.has_raw_records()) {
+      one.manifest.chunks.pop_back();
+    }
+  }
   TransferRun run(session, "restore");
   // The size of other restores is not known in advance.
   const bool is_whole = chain->size() == 1 && !arguments.resumes;
   TKV_ASSIGN_OR_RETURN(const backup::Transfer transfer,
                        run.Open(is_whole ? chain->front().manifest.totals().bytes : 0));
+  const InterruptNote note("the restore is not finished; to continue, repeat it with --resume");
   return backup::Restore(transfer, *chain, arguments.resumes);
 }
 
@@ -161,9 +189,10 @@ void ExplainRegionCopy(Session& session, const Arguments& arguments, bool is_mad
            .ok()) {
     return;
   }
-  session.err << "tinykv-ctl: only a store without --cluster.scheduler can start from this copy, "
-                 "with --cluster.restore; docs/backup.md has the detour from there into a cluster. "
-                 "A backup from backup --to FOLDER needs no detour\n";
+  session.err
+      << "tinykv-ctl: only a store without --cluster.scheduler can start from this copy, "
+         "with --cluster.restore; docs/operate/backup.md has the detour from there into a cluster. "
+         "A backup from backup --to FOLDER needs no detour\n";
 }
 
 }  // namespace
@@ -216,6 +245,11 @@ ExitCode RunDumpOfBackup(Session& session, const Arguments& arguments) {
     if (!chain.front().manifest.encoding.has_transactions) {
       return FailedPrecondition(arguments.directory, " has raw keys, which only restore reads");
     }
+    const auto read = [&](const backup::Position& start, const backup::Position&) {
+      return absl::StatusOr<backup::RecordSource>(
+          backup::ReadChain(PosixFileSystem(), chain, start));
+    };
+    TKV_RETURN_IF_ERROR(CheckDumpIsComplete(arguments, range, /*has_transactions=*/true, read));
     backup::RecordSource records =
         [all = backup::ReadChain(PosixFileSystem(), chain, {.key = range.start}),
          end = range.end.empty() ? backup::Position{.family = backup::kRawRecords}
@@ -234,7 +268,7 @@ ExitCode RunDumpOfBackup(Session& session, const Arguments& arguments) {
       return page;
     };
   };
-  return DumpPages(session, arguments, scan, "raw keys");
+  return DumpPages(session, arguments, scan, /*left_out=*/"");
 }
 
 ExitCode RunVerifyBackup(Session& session, const Arguments& arguments) {

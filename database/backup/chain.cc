@@ -17,15 +17,15 @@ absl::Status ExplainMissingManifest(FileSystem& disk, const std::string& folder)
     return WithMessage(names.status(), Concat(MessageOf(names.status()),
                                               "; a backup is a folder, and load reads a dump"));
   }
-  if (disk.Exists(JoinPath(folder, kProgressName))) {
+  if (std::ranges::contains(*names, kProgressName)) {
     return DataLoss("the backup in ", folder,
                     " is unfinished; to finish it, repeat the command that has begun it");
   }
-  if (disk.Exists(JoinPath(folder, "BACKUP"))) {
+  if (std::ranges::contains(*names, "BACKUP")) {
     return InvalidArgument(folder,
                            " has the files of a single region, from backup NAME; start a "
                            "standalone server with --cluster.restore, and back that up with "
-                           "backup --to FOLDER (docs/backup.md)");
+                           "backup --to FOLDER (docs/operate/backup.md)");
   }
   if (std::ranges::any_of(*names, [](const auto& name) { return name.ends_with(".sst"); })) {
     return DataLoss(JoinPath(folder, kManifestName), " is missing");

@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "clients/ctl/time_text.h"
 #include "database/backup/chunk.h"
 #include "database/backup/records.h"
 
@@ -23,6 +24,10 @@ class ClusterAccess {
 
   // Returns a new timestamp. Without transactions, it only tells the time.
   virtual absl::StatusOr<uint64_t> Now() = 0;
+  // Returns the timestamp of a moment that the user has named. `now` is a result of Now().
+  virtual absl::StatusOr<uint64_t> MomentOf(const std::string& text, uint64_t now) {
+    return ParseMoment(text, {.now = now});
+  }
 
   // Returns whether the data of `timestamp` can still be read, and then keeps it while this object
   // exists.
@@ -34,6 +39,9 @@ class ClusterAccess {
 
   // Ends all change streams. Errors: kUnimplemented if the cluster cannot do so.
   virtual absl::Status AnnounceRestore() { return absl::OkStatus(); }
+
+  // Lets the cluster remember whether it has only a part of a backup, if it can do so.
+  virtual absl::Status MarkUnfinishedRestore(bool /*is_unfinished*/) { return absl::OkStatus(); }
 
   // Returns the records from `start` on. Only transactions are read at `timestamp`. This object
   // must outlive the source.

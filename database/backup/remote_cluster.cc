@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "clients/ctl/cluster_time.h"
 #include "common/base/key_codec.h"
 #include "common/base/limit.h"
 #include "common/base/status.h"
@@ -18,6 +19,7 @@
 #include "database/backup/ingester.h"
 #include "database/backup/job_hold.h"
 #include "database/client/cluster_caller.h"
+#include "database/history/backup_marks.h"
 #include "database/history/deleted_ranges.h"
 #include "stage3-multiraft/extras/raw/stored_value.h"
 
@@ -87,9 +89,24 @@ class RemoteCluster final : public ClusterAccess {
   absl::StatusOr<bool> Keep(uint64_t timestamp) override;
   absl::Status CheckHistory(uint64_t timestamp) override;
   absl::Status AnnounceRestore() override {
-    return AskHistory("/rangepb.History/NoteRestore").status();
+    if (!has_transactions()) return absl::OkStatus();
+    TKV_ASSIGN_OR_RETURN(const bool has_history, HasVersionsAfter("", 0));
+    rangepb::DeletionRequest request;
+    if (!has_history) *request.mutable_range() = ranges::RangeOf("", "");
+    return AskHistory("/rangepb.History/NoteRestore", request).status();
   }
-  RecordSource Read(Position start, uint64_t timestamp) override;
+  absl::Status MarkUnfinishedRestore(bool is_unfinished) override;
+  absl::StatusOr<uint64_t> MomentOf(const std::string& text, uint64_t now) override {
+    return ReadMoment(options_, *options_.clock, text, now);
+  }
+  RecordSource Read(Position start, uint64_t timestamp) override {
+    return ReadUntil(std::move(start), std::nullopt, timestamp);
+  }
+  // Does what ReadRawKeys() in the header does.
+  RecordSource ReadWithoutHold(Position start, std::optional<Position> end) {
+    next_hold_ = Duration::max();
+    return ReadUntil(std::move(start), std::move(end), /*timestamp=*/0);
+  }
   absl::StatusOr<bool> HasVersionsAfter(const std::string& start, uint64_t timestamp) override;
   absl::Status CheckRawKeys() override { return raw_->GetTtl("any").status(); }
   void Split(const std::vector<std::string>& bounds) override {
@@ -98,10 +115,13 @@ class RemoteCluster final : public ClusterAccess {
   absl::Status Write(const Chunk& chunk) override;
 
  private:
-  absl::StatusOr<rangepb::DeletionResponse> AskHistory(const char* path);
+  absl::StatusOr<rangepb::DeletionResponse> AskHistory(const char* path,
+                                                       rangepb::DeletionRequest request = {});
   // Sets or renews the hold without a name (job_hold.h). Returns the same as Keep().
   absl::StatusOr<bool> KeepWeakly(uint64_t timestamp);
 
+  // Reads no page that begins at or after `end`.
+  RecordSource ReadUntil(Position start, std::optional<Position> end, uint64_t timestamp);
   // Reads a page with at most `pairs_max` pairs, and adapts this number for the next page.
   absl::StatusOr<Page> ReadPage(const Position& start, uint64_t timestamp, uint32_t& pairs_max);
   absl::StatusOr<Page> ReadVersions(const std::string& start, uint64_t timestamp, uint32_t limit);
@@ -187,11 +207,29 @@ absl::Status RemoteCluster::CheckHistory(uint64_t timestamp) {
   return ranges::CheckUnbroken(listed->all(), ranges::RangeOf("", ""), timestamp);
 }
 
-RecordSource RemoteCluster::Read(Position start, uint64_t timestamp) {
-  return [this, timestamp, page = Page{.next = std::move(start)}, taken = size_t{0},
+absl::Status RemoteCluster::MarkUnfinishedRestore(bool is_unfinished) {
+  rangepb::BarrierRequest request;
+  request.set_name(ranges::kRestoreMark);
+  request.set_timestamp(ranges::kMarkOffset);
+  request.set_ttl_seconds(INT64_MAX);
+  rangepb::BarrierResponse response;
+  const char* const path =
+      is_unfinished ? "/rangepb.History/SetGCBarrier" : "/rangepb.History/DeleteGCBarrier";
+  ranges::ClusterCaller caller(options_);
+  absl::Status status = WaitFor(InlineExecutor(), caller.AskScheduler(path, request, response));
+  // Named holds need a scheduler, a format level and the role admin, but a restore does not.
+  const bool has_no_holds = absl::IsUnimplemented(status) || absl::IsFailedPrecondition(status) ||
+                            absl::IsPermissionDenied(status);
+  return has_no_holds ? absl::OkStatus() : status;
+}
+
+RecordSource RemoteCluster::ReadUntil(Position start, std::optional<Position> end,
+                                      uint64_t timestamp) {
+  return [this, timestamp, end = std::move(end), page = Page{.next = std::move(start)},
+          taken = size_t{0},
           pairs_max = uint32_t{1}]() mutable -> absl::StatusOr<std::optional<Record>> {
     while (taken == page.records.size()) {
-      if (!page.next) return std::nullopt;
+      if (!page.next || (end && *page.next >= *end)) return std::nullopt;
       const ColumnFamily family = page.next->family;
       const size_t next_family = static_cast<size_t>(family) + 1;
       TKV_ASSIGN_OR_RETURN(page, ReadPage(*page.next, timestamp, pairs_max));
@@ -237,10 +275,10 @@ absl::Status RemoteCluster::Write(const Chunk& chunk) {
   }
 }
 
-absl::StatusOr<rangepb::DeletionResponse> RemoteCluster::AskHistory(const char* path) {
+absl::StatusOr<rangepb::DeletionResponse> RemoteCluster::AskHistory(
+    const char* path, rangepb::DeletionRequest request) {
   if (!has_transactions()) return Unimplemented("raw keys have no history");
   ranges::ClusterCaller caller(options_);
-  rangepb::DeletionRequest request;
   rangepb::DeletionResponse response;
   TKV_RETURN_IF_ERROR(WaitFor(InlineExecutor(), caller.AskScheduler(path, request, response)));
   return response;
@@ -259,11 +297,7 @@ absl::StatusOr<Page> RemoteCluster::ReadPage(const Position& start, uint64_t tim
                               : ReadRawKeys(start, pairs_max);
   };
   absl::StatusOr<Page> page = read();
-  // The page may be too large for a message or for the store, whose refusals have no code.
-  if ((absl::IsResourceExhausted(page.status()) || absl::IsUnknown(page.status())) &&
-      std::exchange(pairs_max, 1) > 1) {
-    page = read();
-  }
+  if (MayBeTooLarge(page.status()) && std::exchange(pairs_max, 1) > 1) page = read();
   TKV_RETURN_IF_ERROR(page.status());
   uint64_t bytes = 1;
   for (const Record& record : page->records) bytes += record.bytes();
@@ -325,8 +359,8 @@ absl::StatusOr<Page> RemoteCluster::ReadRawRecords(const std::string& start, uin
   request.set_cf(kRawRecordsName);
   const auto response = connection_->Call(&Connection::Rpcs::RawScan, std::move(request));
   Page page;
-  // An older store does not know the name. It keeps the format level too low for raw keys.
-  if (response.ok() && response->error().starts_with("column family ")) return page;
+  // A student's store does not know the name. It keeps the format level too low for raw keys.
+  if (response.ok() && response->refusal() == kvrpcpb::BadRequest) return page;
   TKV_RETURN_IF_ERROR(RawStatusOf(response));
   for (const kvrpcpb::KvPair& pair : response->kvs()) {
     const StoredValue stored = DecodeValue(pair.value());
@@ -412,6 +446,15 @@ absl::StatusOr<std::unique_ptr<ClusterAccess>> OpenCluster(
   auto cluster = std::make_unique<RemoteCluster>(options, std::move(on_note));
   TKV_RETURN_IF_ERROR(cluster->Open());
   return cluster;
+}
+
+absl::StatusOr<RecordSource> ReadRawKeys(const ClientOptions& options, const Position& start,
+                                         const std::optional<Position>& end) {
+  auto cluster = std::make_unique<RemoteCluster>(options, [](const std::string&) {});
+  TKV_RETURN_IF_ERROR(cluster->Open());
+  RecordSource records = cluster->ReadWithoutHold(start, end);
+  return
+      [cluster = std::move(cluster), records = std::move(records)]() mutable { return records(); };
 }
 
 }  // namespace tinykv::ctl::backup

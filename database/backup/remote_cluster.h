@@ -22,4 +22,10 @@ ClientOptions ForLongJob(ClientOptions options, const kvrpcpb::StoreStatusRespon
 absl::StatusOr<std::unique_ptr<ClusterAccess>> OpenCluster(
     const ClientOptions& options, std::function<void(const std::string&)> on_note);
 
+// Returns the raw keys of a cluster from `start` on, with their times of expiry. Stops soon after
+// `end`. In a cluster with transactions, `start` must be in kRawRecords. `options` must have a
+// clock.
+absl::StatusOr<RecordSource> ReadRawKeys(const ClientOptions& options, const Position& start,
+                                         const std::optional<Position>& end);
+
 }  // namespace tinykv::ctl::backup

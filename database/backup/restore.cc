@@ -155,19 +155,26 @@ absl::Status WithRemark(const absl::Status& error, std::string_view remark) {
 absl::StatusOr<Totals> Restore(const Transfer& transfer, const Chain& chain, bool resumes) {
   const absl::StatusOr<RestorePlan> plan = PlanRestore(transfer, chain, resumes);
   if (!plan.ok()) return WithRemark(plan.status(), "nothing was written");
-  if (!plan->start) return Totals();
+  if (!plan->start) {
+    TKV_RETURN_IF_ERROR(transfer.cluster.MarkUnfinishedRestore(false));
+    return Totals();
+  }
   if (const absl::Status ended = EndChangeStreams(transfer); !ended.ok()) {
     return WithRemark(ended, "nothing was written");
+  }
+  if (const absl::Status marked = transfer.cluster.MarkUnfinishedRestore(true); !marked.ok()) {
+    return WithRemark(marked, "nothing was written");
   }
   transfer.cluster.Split(RegionBounds(chain, transfer.region_bytes));
   const bool keeps_tables =
       chain.size() == 1 && plan->encoding.timestamp == chain.front().manifest.encoding.timestamp;
   absl::StatusOr<Totals> sent = keeps_tables ? SendTables(transfer, chain.front(), *plan->start)
                                              : SendMerged(transfer, chain, *plan);
-  if (sent.ok()) return sent;
+  const absl::Status status =
+      sent.ok() ? transfer.cluster.MarkUnfinishedRestore(false) : sent.status();
+  if (status.ok()) return sent;
   return WithRemark(
-      sent.status(),
-      "the cluster may have a part of the backup, and --resume continues the restore");
+      status, "the cluster may have a part of the backup, and --resume continues the restore");
 }
 
 }  // namespace tinykv::ctl::backup

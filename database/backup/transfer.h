@@ -33,9 +33,10 @@ struct Transfer {
 
 struct BackupRequest {
   std::string folder = {};
-  std::string moment = {};     // for ParseMoment(); empty means now
-  Chain base = {};             // empty for a full backup
-  std::string base_path = {};  // leads from `folder` to the first backup of `base`
+  std::string moment = {};      // for ParseMoment(); empty means now
+  Chain base = {};              // empty for a full backup
+  std::string base_path = {};   // leads from `folder` to the first backup of `base`
+  bool has_raw_records = true;  // whether it gets the raw keys of a cluster with transactions
 };
 
 // Makes a backup, or continues the unfinished one in the folder. Returns its manifest.

@@ -42,6 +42,10 @@ class ClusterInMemory final : public ClusterAccess {
       return key.first.key >= start && key.second.rbegin()->first > timestamp;
     });
   }
+  absl::Status MarkUnfinishedRestore(bool is_unfinished) override {
+    has_mark = is_unfinished;
+    return absl::OkStatus();
+  }
   void Split(const std::vector<std::string>& wanted) override { bounds = wanted; }
   absl::Status Write(const Chunk& chunk) override {
     TKV_ASSIGN_OR_RETURN(const Records records, RecordsOf(chunk, "a chunk"));
@@ -87,6 +91,7 @@ class ClusterInMemory final : public ClusterAccess {
   uint64_t now = 1000;
   uint64_t oldest = 0;
   uint64_t broken_at = 0;
+  bool has_mark = false;
   int reads = 0;
   int writes = 0;
   int fails_at_read = -1;
@@ -231,6 +236,38 @@ TEST_P(Backups, AreCompleteOrCanBeContinuedAfterAPowerLossAtAnyStep) {
       ASSERT_EQ(BackUp("b").status(), absl::OkStatus());
     }
     ASSERT_EQ(Restored({"b"}), source_.Current());
+  }
+}
+
+TEST_P(Backups, AreCompleteOrFailIfAnyFileOperationFails) {
+  ASSERT_TRUE(BackUp("full").ok());
+  source_.Change(random_, 20);
+  using Plan = sim::FaultPlan;
+  for (const auto kind : {&Plan::failed_read, &Plan::failed_change}) {
+    uint64_t step = 0;
+    for (bool has_failed = true; has_failed;) {
+      SCOPED_TRACE(Concat("step ", ++step));
+      Plan plan;
+      plan.*kind = Plan::Failure{.at = step};
+      ASSERT_TRUE(RemoveTree(*disk_, "more").ok());
+      disk_->SetFaults(plan);
+      const bool is_made = BackUpChanges("more", {"full"}).ok();
+      ClusterInMemory target(GetParam());
+      const bool is_restored = is_made && RestoreInto(target, {"more", "full"}).ok();
+      has_failed = step <= (kind == &Plan::failed_read ? disk_->reads() : disk_->changes());
+      disk_->SetFaults({});
+      if (!is_made && !OpenChain(*disk_, "more", {"full"}).ok()) {
+        ASSERT_EQ(BackUpChanges("more", {"full"}).status(), absl::OkStatus());
+      }
+      if (!is_restored) {
+        ASSERT_TRUE(has_failed);
+        ASSERT_EQ(target.has_mark, !target.bounds.empty());
+        ASSERT_EQ(RestoreInto(target, {"more", "full"}, /*resumes=*/true), absl::OkStatus());
+      }
+      ASSERT_EQ(target.Current(), source_.Current());
+      ASSERT_FALSE(target.has_mark);
+    }
+    EXPECT_GT(step, 10u);
   }
 }
 

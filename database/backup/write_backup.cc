@@ -37,7 +37,7 @@ absl::StatusOr<Manifest> NewManifest(ClusterAccess& cluster, const BackupRequest
     if (!cluster.has_transactions()) {
       return InvalidArgument("--at: raw keys have no past; only transactions keep old versions");
     }
-    TKV_ASSIGN_OR_RETURN(timestamp, ParseMoment(request.moment, timestamp));
+    TKV_ASSIGN_OR_RETURN(timestamp, cluster.MomentOf(request.moment, timestamp));
   }
   return Manifest{.encoding = {cluster.has_transactions(), timestamp},
                   .cluster_id = cluster.id(),
@@ -106,7 +106,7 @@ bool HasLostData(ClusterAccess& cluster, uint64_t timestamp) {
   return !cluster.Keep(timestamp).value_or(true);
 }
 
-absl::StatusOr<Manifest> WriteChunks(const Transfer& transfer, const Chain& base,
+absl::StatusOr<Manifest> WriteChunks(const Transfer& transfer, const BackupRequest& request,
                                      const Manifest& manifest, BackupFolder& folder) {
   TKV_RETURN_IF_ERROR(folder.Begin(manifest));
   const Position start = manifest.chunks.empty() ? Position() : manifest.chunks.back().last.Next();
@@ -115,14 +115,17 @@ absl::StatusOr<Manifest> WriteChunks(const Transfer& transfer, const Chain& base
       [&, source = transfer.cluster.Read(start, manifest.encoding.timestamp)]() mutable {
         constexpr uint64_t kRecordsPerReport = 256;
         auto record = source();
+        const bool is_raw = record.ok() && *record && (*record)->position.family == kRawRecords;
+        if (is_raw && !request.has_raw_records) record->reset();
         if (!record.ok() || !*record) return record;
         read.bytes += (*record)->bytes();
         if (++read.records % kRecordsPerReport == 0) transfer.on_progress(read);
         return record;
       };
-  BatchSource batches = InBatches(
-      Difference(std::move(counted), ReadChain(transfer.disk, base, start), kExpiryToleranceMillis),
-      transfer.chunk_bytes);
+  BatchSource batches =
+      InBatches(Difference(std::move(counted), ReadChain(transfer.disk, request.base, start),
+                           kExpiryToleranceMillis),
+                transfer.chunk_bytes);
   // One batch is compressed and written while the next one is read.
   TaskWindow window(transfer.workers, 1);
   while (true) {
@@ -149,7 +152,7 @@ absl::StatusOr<Manifest> WriteBackup(const Transfer& transfer, const BackupReque
   if (begun) {
     TKV_ASSIGN_OR_RETURN(manifest, Resume(transfer, request.folder, *std::move(begun), manifest));
   }
-  absl::StatusOr<Manifest> complete = WriteChunks(transfer, request.base, manifest, folder);
+  absl::StatusOr<Manifest> complete = WriteChunks(transfer, request, manifest, folder);
   if (complete.ok()) return complete;
   const bool is_outage =
       absl::IsUnavailable(complete.status()) || absl::IsDeadlineExceeded(complete.status());

@@ -80,8 +80,23 @@ absl::StatusOr<bool> CompareWithSum(const std::string& path, const std::string& 
   return DataLoss(path, " was damaged or changed: its checksum is not that of the dump");
 }
 
+// Returns the path of a regular file without its links, or "" if `name` is something else.
+absl::StatusOr<std::string> RegularFile(const std::string& name) {
+  std::error_code error;
+  std::string path;
+  if (std::filesystem::is_regular_file(name, error)) {
+    const bool is_link = std::filesystem::is_symlink(name, error);
+    path = is_link ? std::filesystem::canonical(name, error).string() : name;
+  }
+  // /dev/stdin can lead to a file that has no name any more.
+  if (!error || error == std::errc::no_such_file_or_directory) return path;
+  return ErrnoStatus("stat", name, error.value());
+}
+
 // Returns whether `path` is the beginning of the longer file `dump`.
 absl::StatusOr<bool> IsBeginningOf(const std::string& path, const std::string& dump) {
+  TKV_ASSIGN_OR_RETURN(const std::string regular, RegularFile(dump));
+  if (regular.empty()) return false;
   TKV_ASSIGN_OR_RETURN(const auto part, PosixFileSystem().Open(path));
   TKV_ASSIGN_OR_RETURN(const auto whole, PosixFileSystem().Open(dump));
   std::string ours(kDumpBlockBytes, 0);
@@ -98,13 +113,16 @@ absl::StatusOr<bool> IsBeginningOf(const std::string& path, const std::string& d
 absl::Status CompareWithNeighbours(const std::string& path) {
   const std::string folder = DirectoryOf(path);
   const auto names = PosixFileSystem().List(folder);
-  if (!names.ok()) return absl::OkStatus();  // Loading a file needs no right to list its folder.
+  // Loading a file needs no right to list its folder, or to read the other files there.
+  if (absl::IsPermissionDenied(names.status())) return absl::OkStatus();
+  TKV_RETURN_IF_ERROR(names.status());
   for (const std::string& name : *names) {
     if (!name.ends_with(kSumSuffix)) continue;
     const std::string dump = JoinPath(folder, name.substr(0, name.size() - kSumSuffix.size()));
-    std::error_code error;
-    if (!std::filesystem::is_regular_file(dump, error)) continue;
-    if (!IsBeginningOf(path, dump).value_or(false)) continue;
+    const absl::StatusOr<bool> is_cut = IsBeginningOf(path, dump);
+    if (absl::IsPermissionDenied(is_cut.status())) continue;
+    TKV_RETURN_IF_ERROR(is_cut.status());
+    if (!*is_cut) continue;
     return DataLoss(path, " has only the beginning of the dump ", dump,
                     "; if it was not cut off by mistake, use --no-check");
   }
@@ -139,18 +157,15 @@ absl::Status PublishDump(const std::string& written, const std::string& path, ui
 }
 
 absl::StatusOr<bool> VerifyDump(const std::string& name, std::ostream& notes) {
-  std::error_code error;
-  const std::string path = std::filesystem::is_symlink(name, error)
-                               ? std::filesystem::canonical(name, error).string()
-                               : name;
-  if (!std::filesystem::is_regular_file(path, error)) return false;
+  TKV_ASSIGN_OR_RETURN(const std::string path, RegularFile(name));
+  if (path.empty()) return false;
   const std::string sum_path = Concat(path, kSumSuffix);
   if (!PosixFileSystem().Exists(sum_path)) {
     TKV_RETURN_IF_ERROR(CompareWithNeighbours(path));
     return false;
   }
-  const absl::StatusOr<bool> is_dump = CompareWithSum(path, sum_path, notes);
-  if (is_dump.ok()) return *is_dump;
+  absl::StatusOr<bool> is_dump = CompareWithSum(path, sum_path, notes);
+  if (!absl::IsDataLoss(is_dump.status())) return is_dump;
   return WithMessage(is_dump.status(), Concat(MessageOf(is_dump.status()),
                                               "; to load the file as it is, delete ", sum_path));
 }

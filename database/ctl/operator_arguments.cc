@@ -6,6 +6,7 @@
 #include "database/backup/continuous_commands.h"
 #include "database/backup/job_hold.h"
 #include "database/ctl/additions.h"
+#include "database/ctl/dump_check.h"
 #include "database/ctl/dump_sums.h"
 #include "database/ctl/lock_waits.h"
 #include "database/ctl/operator_commands.h"
@@ -52,6 +53,7 @@ void AddDirectoryCommands(CLI::App& app, Arguments& arguments) {
   const auto add = [&](const char* name, const char* description, decltype(Arguments::run) run) {
     CLI::App* command = AddCommand(app, name, description, arguments, run);
     command->add_option("DIRECTORY", arguments.directory, "The --data of the store")
+        ->check(RefuseUrl)
         ->required()
         ->type_name("");
     command->footer("The directory is not changed. The command needs some space in TMPDIR.");
@@ -61,20 +63,24 @@ void AddDirectoryCommands(CLI::App& app, Arguments& arguments) {
   add("verify", "Verify all checksums and Raft logs", &RunDirectoryVerify);
   CLI::App* dump =
       add("dump", "Write the keys and values to a file that load reads", &RunDirectoryDump);
-  dump->add_option("FILE", arguments.file, "Is overwritten; - for standard output")->type_name("");
+  dump->add_option("FILE", arguments.file, "Is overwritten; - for standard output")
+      ->check(RefuseUrl)
+      ->type_name("");
   dump->add_option("--start", arguments.start, "The first key")->type_name("KEY");
   AddRange(*dump, "--start", arguments);
   AddColumnFamily(*dump, arguments);
+  AddWithout(*dump, arguments);
 }
 
 CLI::Option* AddFolder(CLI::App& command, const char* name, std::string& folder, const char* help) {
   return command.add_option(name, folder, help)->check([](const std::string& text) {
-    return text.empty() ? "the name of the folder is empty" : "";
+    return text.empty() ? "the name of the folder is empty" : RefuseUrl(text);
   });
 }
 
 CLI::Option* AddBases(CLI::App& command, Arguments& arguments, const char* help) {
   return command.add_option("--base", arguments.bases, help)
+      ->check(RefuseUrl)
       ->type_name("FOLDER")
       ->allow_extra_args(false);
 }
@@ -90,7 +96,8 @@ void AddFollowOptions(CLI::App& command, Arguments& arguments) {
                             ->excludes("--base", "--at");
   for (CLI::Option* option : {
            AddDuration(command, "--keep", arguments.keep,
-                       "Keep the moments up to this age restorable [7d]", kLong),
+                       "Keep the moments up to this age; the folder remembers it [7d]", kLong),
+           command.add_flag("--yes", arguments.is_confirmed, "Allow a shorter --keep than before"),
            AddDuration(command, "--full-every", arguments.full_interval,
                        "Make a full backup at least this often [1d]", kLong),
            AddDuration(command, "--interval", arguments.interval,
@@ -109,7 +116,8 @@ void ExtendBackupCommand(CLI::App& command, Arguments& arguments) {
   command.footer(
       "backup --to FOLDER writes the data of one moment while the cluster goes on working. If it\n"
       "is interrupted, the same command continues. The command restore reads the folder.\n"
-      "With --follow, the folder can be restored to any moment; see docs/operate/undo.md.");
+      "With --follow, the folder can be restored to any moment "
+      "(docs/operate/continuous-backup.md).");
   CLI::Option* name = command.get_option("NAME")->required(false)->description(
       "Instead of --to: copy the files of the only region; letters, digits, - _ and .");
   CLI::Option* to = AddFolder(command, "--to", arguments.directory, "A new folder on this machine")
@@ -120,6 +128,7 @@ void ExtendBackupCommand(CLI::App& command, Arguments& arguments) {
       ->needs(to);
   AddMoment(command, "--at", "Back up the data as it was at this time", arguments);
   command.get_option("--at")->needs(to);
+  AddWithout(command, arguments);
   AddFollowOptions(command, arguments);
   command.footer(Concat(command.get_footer(),
                         "\n\nbackup NAME is for a single region without a scheduler.\n", of_name));
@@ -143,6 +152,7 @@ void AddRestoreCommands(CLI::App& app, Arguments& arguments) {
         ->required()
         ->type_name("");
     AddBases(*command, arguments, "A base of the backup that was moved; may be repeated");
+    AddWithout(*command, arguments);
   }
   restore->add_flag("--resume", arguments.resumes,
                     "Continue an interrupted restore; the cluster must have no other data");
@@ -163,9 +173,26 @@ void ExtendDumpCommand(CLI::App& command, Arguments& arguments) {
                             ->excludes("--cf");
   AddBases(command, arguments, "A base of the backup that was moved; may be repeated")
       ->needs(backup);
+  command.footer(
+      Concat("The command fails if the file would lack raw keys, column families or times to\n"
+             "live, unless --cf chooses the keys, or --without names what may be left out.\n",
+             command.get_footer()));
   command.callback([&arguments, backup] {
     arguments.uses_data = backup->empty();
     arguments.run = backup->empty() ? &RunDump : &RunDumpOfBackup;
+  });
+}
+
+void ExtendWatchCommand(CLI::App& command, Arguments& arguments) {
+  CLI::Option* backup =
+      AddFolder(command, "--backup", arguments.directory,
+                "List the changes in this continuous backup, by default all; needs no cluster")
+          ->type_name("FOLDER");
+  command.add_flag("--summary", arguments.summarizes, "Only show when the range has changed most")
+      ->needs(backup);
+  command.callback([&arguments, backup] {
+    arguments.uses_data = backup->empty();
+    arguments.run = backup->empty() ? &RunWatch : &RunWatchBackup;
   });
 }
 
@@ -242,6 +269,7 @@ void AddOperatorCommands(CLI::App& app, Arguments& arguments) {
   arguments.verify_dump = &VerifyDump;
   ExtendBackupCommand(*app.get_subcommand("backup"), arguments);
   ExtendDumpCommand(*app.get_subcommand("dump"), arguments);
+  ExtendWatchCommand(*app.get_subcommand("watch"), arguments);
   AddRestoreCommands(app, arguments);
   AddUndoCommand(app, arguments);
   AddHealthCommands(app, arguments);
@@ -277,6 +305,7 @@ const Additions kDatabaseAdditions = {
         "tinykv-ctl backup --to monday && tinykv-ctl --address 10.0.0.7:20161 restore monday",
     .has_locks = true,
     .read_lock_waits = ReadLockWaits,
+    .check_dump = CheckDumpOfCluster,
     .hold_for_dump = HoldForDump,
     .hold_attempts = JobHold::kTimestampsMax,
     .load_sorted = LoadSorted};

@@ -8,7 +8,7 @@
 #include "clients/ctl/arguments.h"
 #include "clients/ctl/ask_scheduler.h"
 #include "common/client/cluster_status.h"
-#include "database/check_in/care_client.h"
+#include "database/check_in/control_client.h"
 
 namespace tinykv::ctl {
 
@@ -29,6 +29,9 @@ absl::StatusOr<bool> Confirm(Session& session, const Arguments& arguments);
 // {"from":"4668…","to":"4669…","returns":1,…,"is_atomic":true}, and asks. It then prints
 // {"left_alone":"b"} for each such key, and {"undone":1,…}. Returns kNotFound after a no.
 ExitCode RunUndo(Session& session, const Arguments& arguments);
+// Prints the changes in a continuous backup as RunWatch() does, or their bursts. Fails afterwards
+// if the backup lacks some of them.
+ExitCode RunWatchBackup(Session& session, const Arguments& arguments);
 
 // Show what they would do and ask, unless the user has confirmed it. Return kNotFound after a no.
 ExitCode RunRecoverScheduler(Session& session, const Arguments& arguments);
@@ -65,11 +68,15 @@ ExitCode RunGcShow(Session& session, const Arguments& arguments);
 ExitCode RunGcHold(Session& session, const Arguments& arguments);
 ExitCode RunGcRelease(Session& session, const Arguments& arguments);
 ExitCode RunGcRun(Session& session, const Arguments& arguments);
+// Returns whether a restore is running, or has been interrupted.
+absl::StatusOr<bool> HasUnfinishedRestore(const Session& session);
 // Returns a sentence about the named hold that keeps the safe point from rising, or "".
 std::string DescribeBlockingHold(const Session& session);
 // Returns a sentence about each continuous backup that is behind, or whose full backups keep
 // failing, by the name of the backup.
 absl::StatusOr<std::map<std::string, std::string>> DescribeLateBackups(const Session& session);
+// Returns a sentence about each other problem of a continuous backup, with its remedy.
+absl::StatusOr<std::map<std::string, std::string>> DescribeFaultyBackups(const Session& session);
 
 // Prints the script for a shell, or the words that may follow the typed ones.
 ExitCode RunCompletion(Session& session, const Arguments& arguments);
@@ -77,7 +84,7 @@ ExitCode RunCompletion(Session& session, const Arguments& arguments);
 // Makes a call of carepb.proto to the leading scheduler. Errors: those of AskScheduler().
 template <typename Request, typename Response>
 absl::StatusOr<Response> AskRegistrar(const Session& session,
-                                      control::CareClient::Method<Request, Response> method,
+                                      control::ControlClient::Method<Request, Response> method,
                                       const Request& request) {
   TKV_ASSIGN_OR_RETURN(const auto scheduler, SchedulerConnection::Open(session.options));
   // This call is repeated until it has found the leader.
@@ -85,7 +92,7 @@ absl::StatusOr<Response> AskRegistrar(const Session& session,
       InlineExecutor(),
       scheduler->Call(&SchedulerRpcs::IsBootstrapped, schedulerpb::IsBootstrappedRequest()));
   TKV_RETURN_IF_ERROR(ExplainError(session, found.status()));
-  return control::CareClient(session.options).Ask(*scheduler, method, request);
+  return control::ControlClient(session.options).Ask(*scheduler, method, request);
 }
 
 }  // namespace tinykv::ctl

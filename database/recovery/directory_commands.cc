@@ -5,6 +5,7 @@
 #include "clients/ctl/commands.h"
 #include "clients/ctl/table.h"
 #include "common/client/key_at_bound.h"
+#include "database/ctl/dump_check.h"
 #include "database/ctl/operator_commands.h"
 #include "database/recovery/rebuild.h"
 #include "database/recovery/stopped_store.h"
@@ -30,6 +31,52 @@ absl::Status ApplyLog(StoppedStore& store, const metapb::Region& region) {
   lsm::WriteBatch batch;
   TKV_RETURN_IF_ERROR(control::AddUnapplied(engines, region.id(), batch));
   return batch.empty() ? absl::OkStatus() : store.kv().Write({.sync = false}, batch);
+}
+
+// Returns an error that says what a dump lacks, or only a note if `is_allowed`.
+absl::Status ReportLack(Session& session, const std::string& lack, bool is_allowed,
+                        const char* kind) {
+  if (!is_allowed) return FailedPrecondition(lack, "; to dump the rest, add --without ", kind);
+  session.err << "note: " << lack << '\n';
+  return absl::OkStatus();
+}
+
+absl::StatusOr<KeyAccess::PageSource> ScanDirectory(Session& session, const Arguments& arguments,
+                                                    StoppedStore& store, const KeySpan& range) {
+  const Without& without = arguments.without;
+  for (const metapb::Region& gap : control::Without(metapb::Region(), store.regions())) {
+    const auto [start, end] = KeysOf(store, gap);
+    if ((!end.empty() && end <= range.start) || (!range.end.empty() && range.end <= start))
+      continue;
+    TKV_RETURN_IF_ERROR(ReportLack(session,
+                                   "this store lacks the keys " + RangeText(start, end, 60),
+                                   without.missing_ranges, "missing-ranges"));
+  }
+  // Any region may decide a transaction in the range.
+  for (const metapb::Region& region : store.regions()) {
+    const absl::Status status = ApplyLog(store, region);
+    if (status.ok()) continue;
+    TKV_RETURN_IF_ERROR(ReportLack(
+        session,
+        Concat("region ", region.id(), " may lack its last writes: ", store.TextOf(status)),
+        without.last_writes, "last-writes"));
+  }
+  const int64_t now_ms = session.clock.UnixMillis();
+  const bool has_transactions = store.stage() == 4;
+  const auto read = [&](const backup::Position& start, const backup::Position& end) {
+    return absl::StatusOr<backup::RecordSource>(store.ReadRawKeys(start, end, now_ms));
+  };
+  TKV_RETURN_IF_ERROR(CheckDumpIsComplete(arguments, range, has_transactions, read));
+  TKV_ASSIGN_OR_RETURN(const ColumnFamily family, arguments.column_family());
+  const bool is_raw = !has_transactions || arguments.column_family_name;
+  auto pages = store.Scan(range, is_raw ? std::optional(family) : std::nullopt, now_ms);
+  if (store.undecided() == 0) return pages;
+  TKV_RETURN_IF_ERROR(ReportLack(
+      session,
+      Counted(store.undecided(), "write") +
+          " may be missing, because only another store knows whether the transaction is committed",
+      without.last_writes, "last-writes"));
+  return pages;
 }
 
 ExitCode FailWith(Session& session, const StoppedStore& store, const absl::Status& error) {
@@ -104,32 +151,10 @@ ExitCode RunDirectoryDump(Session& session, const Arguments& arguments) {
   StoppedStore store(arguments.directory);
   if (const absl::Status status = store.Open(); !status.ok())
     return FailWith(session, store, status);
-  for (const metapb::Region& gap : control::Without(metapb::Region(), store.regions())) {
-    const auto [start, end] = KeysOf(store, gap);
-    session.err << "note: this store lacks the keys " << RangeText(start, end, 60) << '\n';
-  }
-  for (const metapb::Region& region : store.regions()) {
-    if (const absl::Status status = ApplyLog(store, region); !status.ok()) {
-      session.err << "note: region " << region.id()
-                  << " may lack its last writes: " << store.TextOf(status) << '\n';
-    }
-  }
-  const bool is_raw = store.stage() < 4 || arguments.column_family_name;
-  const auto scan = [&](const KeySpan& range) -> absl::StatusOr<KeyAccess::PageSource> {
-    TKV_ASSIGN_OR_RETURN(const ColumnFamily family, arguments.column_family());
-    auto pages = store.Scan(range, is_raw ? std::optional(family) : std::nullopt,
-                            session.clock.UnixMillis());
-    if (store.undecided() > 0) {
-      session.err << "note: " << Counted(store.undecided(), "write")
-                  << " may be missing, because only another store knows whether the transaction is "
-                     "committed\n";
-    }
-    return pages;
+  const auto scan = [&](const KeySpan& range) {
+    return ScanDirectory(session, arguments, store, range);
   };
-  return DumpPages(session, arguments, scan,
-                   Concat("writes that this store has not received, ",
-                          is_raw ? "times to live, and the other column families (--cf)"
-                                 : "older versions, and raw keys (--cf)"));
+  return DumpPages(session, arguments, scan, "writes that this store has not received");
 }
 
 }  // namespace tinykv::ctl

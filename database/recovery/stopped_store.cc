@@ -102,14 +102,17 @@ absl::Status StoppedStore::Open() {
     }
   }
   if (stage_ == 0) return InvalidArgument(directory_, " is no data directory of stage 2, 3 or 4");
-  // Other errors mean that the directory is read-only, so that no store runs there.
   auto lock = disk.Lock(JoinPath(directory_, "IDENTITY.lock"));
   if (absl::IsUnavailable(lock.status()))
     return FailedPrecondition("a server uses ", directory_, "; stop it first");
-  if (lock.ok()) lock_ = *std::move(lock);
+  // No store runs in a read-only directory.
+  if (!absl::IsPermissionDenied(lock.status())) {
+    TKV_ASSIGN_OR_RETURN(lock_, std::move(lock));
+  }
 
   std::error_code error;
   std::string scratch = std::filesystem::temp_directory_path(error) / "tinykv-directory-XXXXXX";
+  if (error) return ErrnoStatus("open", "the folder in TMPDIR", error.value());
   if (mkdtemp(scratch.data()) == nullptr) return ErrnoStatus("create", scratch, errno);
   scratch_ = scratch;
   TKV_ASSIGN_OR_RETURN(kv_, OpenEngine("kv"));
@@ -135,9 +138,9 @@ absl::StatusOr<KeyAccess::PageSource> StoppedStore::Scan(const KeySpan& range,
                                                          std::optional<ColumnFamily> family,
                                                          int64_t now_ms) {
   const bool is_encoded = stage_ == kTransactionStage;
-  if (!family) TKV_RETURN_IF_ERROR(FinishTransactions());
   lsm::ReadOptions options = {.lower_bound = is_encoded ? EncodeBytes(range.start) : range.start};
   if (!range.end.empty()) options.upper_bound = is_encoded ? EncodeBytes(range.end) : range.end;
+  if (!family) TKV_RETURN_IF_ERROR(FinishTransactions(options));
   auto source = static_cast<lsm::ColumnFamilyId>(family.value_or(ColumnFamily::kWrite));
   if (family && is_encoded) source = kValues;
   auto records = kv_->NewIterator(options, source);
@@ -167,6 +170,30 @@ absl::StatusOr<KeyAccess::PageSource> StoppedStore::Scan(const KeySpan& range,
           return WithMessage(records->status(), TextOf(records->status()));
         return page;
       });
+}
+
+backup::RecordSource StoppedStore::ReadRawKeys(const backup::Position& start,
+                                               const backup::Position& end, int64_t now_ms) {
+  const ColumnFamily family = start.family;
+  const bool is_encoded = family == backup::kRawRecords;
+  lsm::ReadOptions options = {.lower_bound = start.key};
+  if (end.family == family) options.upper_bound = end.key;
+  auto records =
+      kv_->NewIterator(options, is_encoded ? kValues : static_cast<lsm::ColumnFamilyId>(family));
+  records->SeekToFirst();
+  return [this, family, is_encoded, now_ms,
+          records = std::move(records)]() -> absl::StatusOr<std::optional<backup::Record>> {
+    std::optional<backup::Record> found;
+    for (; !found && records->Valid(); records->Next()) {
+      if (is_encoded && !IsRawRecord(records->key())) continue;
+      const StoredValue stored =
+          stage_ >= 3 ? DecodeValue(records->value()) : StoredValue{records->value()};
+      if (stored.HasExpired(now_ms)) continue;
+      found = {{family, std::string(records->key())}, std::string(stored.value), stored.expires_ms};
+    }
+    if (!records->status().ok()) return WithMessage(records->status(), TextOf(records->status()));
+    return found;
+  };
 }
 
 std::string StoppedStore::TextOf(const absl::Status& error) const {
@@ -202,12 +229,12 @@ absl::StatusOr<std::unique_ptr<lsm::DB>> StoppedStore::OpenEngine(const std::str
   return lsm::DB::Open(options, to);
 }
 
-absl::Status StoppedStore::FinishTransactions() {
+absl::Status StoppedStore::FinishTransactions(const lsm::ReadOptions& range) {
   const auto is_here = [this](const std::string& key) {
     return std::ranges::any_of(
         regions_, [&](const metapb::Region& region) { return Contains(region, EncodeBytes(key)); });
   };
-  const auto locks = kv_->NewIterator({}, kLocks);
+  const auto locks = kv_->NewIterator(range, kLocks);
   for (locks->SeekToFirst(); locks->Valid(); locks->Next()) {
     TKV_ASSIGN_OR_RETURN(const txn::LockRecord lock, txn::DecodeLock(locks->value()));
     if (lock.is_pessimistic()) continue;  // It never becomes a version.

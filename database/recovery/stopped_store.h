@@ -10,6 +10,7 @@
 #include <string>
 
 #include "clients/ctl/key_access.h"
+#include "database/backup/records.h"
 #include "proto/raft_serverpb.pb.h"
 #include "stage2-raftkv/raftstore/engines.h"
 
@@ -37,6 +38,10 @@ class StoppedStore {
   // transactions. This object must outlive the result.
   absl::StatusOr<KeyAccess::PageSource> Scan(const KeySpan& range,
                                              std::optional<ColumnFamily> family, int64_t now_ms);
+  // Returns the raw keys from `start` on and before `end`, in the column family of `start`, with
+  // their times of expiry. This object must outlive the result.
+  backup::RecordSource ReadRawKeys(const backup::Position& start, const backup::Position& end,
+                                   int64_t now_ms);
   // Returns how many locks Scan() has ignored, because only another store can decide them.
   uint64_t undecided() const { return undecided_; }
 
@@ -45,8 +50,8 @@ class StoppedStore {
 
  private:
   absl::StatusOr<std::unique_ptr<lsm::DB>> OpenEngine(const std::string& name);
-  // Commits the locks whose transaction is committed.
-  absl::Status FinishTransactions();
+  // Commits the locks in `range` whose transaction is committed.
+  absl::Status FinishTransactions(const lsm::ReadOptions& range);
 
   const std::string directory_;
   std::string scratch_;

@@ -166,6 +166,22 @@ class BackupTest(BackupSteps):
         self.run_manual("Restoring", block=1)
         self.assertTrue(self.must("dump") == before)
 
+    def test_the_doctor_reports_a_restore_until_it_is_finished(self):
+        self.begin(stores=1)
+        self.must("backup", "--to", "b")
+        self.delete_all()
+        self.stores[0].fault("sync", 600_000)
+        restore = self.open_ctl("restore", "b")
+        self.wait_for_text("a restore is not finished", "doctor")
+        restore.terminate()
+        self.assertIn("repeat it with --resume", restore.communicate()[1])
+        self.stores[0].fault("sync", 0)
+        self.wait_for_text("gc release unfinished-restore", "doctor")
+        self.assertEqual(self.last.returncode, 1)
+        self.insist("restore", "b", "--resume")
+        self.assertNotIn("restore", self.ctl("doctor").stdout)
+        self.assertEqual(self.must("dump"), "a\t1\n")
+
     def test_the_largest_values_are_restored_into_regions_that_are_split_first(self):
         self.begin(stores=1)
         value = random.Random(1).randbytes(8 << 20)
@@ -206,17 +222,66 @@ class BackupTest(BackupSteps):
         self.must("delete", "a", "--cf", "lock")
         more = json.loads(self.must("--json", "backup", "--to", "more", "--base", "full one"))
         self.assertEqual((more["records"], more["deletions"]), (0, 1))
-        dumps = {cf: self.must("dump", "--cf", cf) for cf in ("default", "lock", "write")}
-        self.assertRegex(self.last.stderr, "leaves out times to live.*\nbackup --to FOLDER")
+        self.assert_refused("--without column-families", "dump", "--without", "ttl")
+        self.assert_refused('"lease" (--cf default)', "dump", "--cf", "default")
+        self.assertEqual(self.must("dump", "--start", "long", "--prefix").count("\n"), 1)
+        dump = ["dump", "--without", "ttl", "--cf"]
+        dumps = {cf: self.must(*dump, cf) for cf in ("default", "lock", "write")}
 
         self.replace_cluster(1)
         self.assert_refused("the backup has raw keys", "restore", "more")
         self.replace_cluster(1, stage=3)
         self.split("f")
         self.must("restore", "more")
-        self.assertEqual({cf: self.must("dump", "--cf", cf) for cf in dumps}, dumps)
+        self.assertEqual({cf: self.must(*dump, cf) for cf in dumps}, dumps)
         self.assertAlmostEqual(self.objects("ttl", "lease")[0]["ttl_seconds"], 3300, delta=302)
         self.assertEqual(self.objects("ttl", "a")[0]["ttl_seconds"], 0)
+
+    def test_a_copy_fails_unless_a_flag_names_what_it_lacks(self):
+        self.begin(stores=1)
+        self.split("m")
+        self.must("raw", "put", "session", "1", "--ttl", "1h", "--cf", "lock")
+        self.must("backup", "--to", "all")
+        past = ["backup", "--to", "past", "--at", self.timestamp()]
+        self.assert_refused("--without raw-keys", *past)
+        self.must(*past, "--without", "raw-keys")
+        self.assertEqual(self.must("dump", "--backup", "past"), "a\t1\n")
+
+        def check(*dump):
+            self.assertIn("--without raw-keys", self.ctl("--json", *dump, "all.tsv").stdout)
+            self.assertEqual((self.last.returncode, [*self.root.glob("all.tsv*")]), (2, []))
+            self.assertEqual(self.must(*dump, "--without", "raw-keys"), "a\t1\n")
+            self.assertEqual(self.must(*dump, "--end", "session"), "a\t1\n")
+            if "--backup" not in dump:
+                self.assert_refused("--without ttl", *dump, "--cf", "lock")
+                self.assertEqual(self.must(*dump, "--cf=lock", "--without=ttl"), "session\t1\n")
+                self.assertEqual(self.must(*dump, "--cf", "write"), "")
+
+        check("dump")
+        check("dump", "--backup", "all")
+        self.stores[0].kill()
+        check("directory", "dump", self.stores[0].data)
+
+    def test_a_dump_of_a_store_fails_if_other_stores_have_the_rest(self):
+        self.begin(stores=1)
+        self.must("scheduler", "config", "replicas", 1)
+        self.must("put", "z", "1")
+        self.split("m")
+        store, region = self.add_store(), self.ctl.region_of("z")
+        self.insist("region", "move", region["region"], region["leader"], store.id())
+        self.wait_until(lambda: self.ctl.region_of("z")["leader"] == store.id())
+        store.kill()
+        dump = ["directory", "dump", store.data]
+        self.assert_refused("--without missing-ranges", *dump)
+        self.assertEqual(self.must(*dump, "--start", "m"), "z\t1\n")
+        self.assertIn("z\t1\n", self.must(*dump, "--without", "missing-ranges"))
+
+    def test_a_url_is_no_folder(self):
+        self.begin(stores=1)
+        url = "s3://bucket/x"
+        for words in ("backup --to", "backup --follow --to", "backup --to b --base", "restore"):
+            self.assert_refused("is a URL", *words.split(), url)
+        self.assertFalse((self.root / "s3:").exists())
 
     def test_a_dump_is_verified_before_it_is_loaded(self):
         self.begin(stores=1)
@@ -226,6 +291,7 @@ class BackupTest(BackupSteps):
         whole = dump.read_text()
         self.assertEqual({path.stat().st_mode & 0o777 for path in self.root.glob("mon*")}, {0o600})
         self.delete_all()
+        self.assert_refused("there are no keys to dump", "dump", dump)
         cut.write_text(whole[:-4])
         self.assert_refused("has only the beginning of the dump", "load", cut)
         for damaged in (whole[:-4], "a\t1\n", "", whole.replace("1000", "9000")):
@@ -258,7 +324,7 @@ class BackupTest(BackupSteps):
         self.must("load", "-", typed=ODD)
         before = self.must("dump")
         self.must("backup", "monday")
-        self.assertIn("docs/backup.md has the detour", self.last.stderr)
+        self.assertIn("docs/operate/backup.md has the detour", self.last.stderr)
         shutil.copytree(self.stores[0].data / "backups/monday", self.root / "monday")
         self.replace_cluster(1)
         self.assert_refused("start a standalone server", "restore", "monday")

@@ -64,7 +64,7 @@ class LossTest(ClusterTest):
             STORES=self.addresses(),
         )
         self.assertGreater(self.seconds(), before)
-        self.assertEqual(self.insist("--address", self.scheduler.address, "dump"), PAIRS)
+        self.assertEqual(self.insist("--address", self.scheduler.address, "dump", "--without=raw-keys"), PAIRS)
         self.assertEqual(self.insist("dump", "--cf", "lock"), RAW_PAIRS)
         self.split("c")
         _, new, old = (region["region"] for region in self.objects("region", "list"))
@@ -108,7 +108,7 @@ class LossTest(ClusterTest):
 
         shown = self.follow("Continuing without a majority", LOST=lost)
         self.assertIn('"m" .. end: continues with the copy', shown)
-        self.assertEqual(self.insist("dump"), PAIRS)
+        self.assertEqual(self.insist("dump", "--without=raw-keys"), PAIRS)
         self.assertIn("no write is lost", self.insist("recover", "stores", *ids, "--yes"))
         for store in self.stores[:2]:
             store.start()
@@ -118,7 +118,7 @@ class LossTest(ClusterTest):
             store.start()
         self.insist("doctor")
         self.stores[2].kill()
-        self.assertEqual(self.insist("dump"), PAIRS)
+        self.assertEqual(self.insist("dump", "--without=raw-keys"), PAIRS)
         self.assertEqual(self.insist("dump", "--cf", "lock"), RAW_PAIRS)
 
     def test_later_writes_come_back_from_a_removed_store(self):
@@ -181,8 +181,9 @@ class LossTest(ClusterTest):
         self.assertEqual(contents(), before)
 
         shutil.rmtree(data / "raft")
-        self.assertIn("gone\t1\n", self.ctl("directory", "dump", data).stdout)
-        self.assertIn("may lack its last writes", self.last.stderr)
+        self.assertIn("may lack its last writes", self.ctl("directory", "dump", data).stderr)
+        self.assertEqual(self.last.returncode, 2)
+        self.assertIn("gone\t1\n", self.insist("directory", "dump", data, "--without=last-writes"))
         table = min(data.glob("kv/*.sst"))
         table.write_bytes(b"damage" + before[table][6:])
         self.assertIn(str(table), self.ctl("directory", "verify", data).stdout)

@@ -24,7 +24,8 @@ class RawKeysTest(ClusterTest):
             self.must("load", "-", "--cf", family, typed=lines(family))
 
     def dumps(self):
-        return [self.must("dump"), *(self.must("dump", "--cf", family) for family in FAMILIES)]
+        dump = ["dump", "--without", "raw-keys,ttl"]
+        return [self.must(*dump), *(self.must(*dump, "--cf", family) for family in FAMILIES)]
 
     def lose_cluster(self):
         for server in (self.scheduler, *self.stores):

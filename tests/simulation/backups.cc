@@ -40,6 +40,7 @@ absl::Status Backups::MakeOne() {
   absl::StatusOr<Content> content = ReadFolder();
   if (!content.ok()) Found("cannot read ", folder_, ": ", MessageOf(content.status()));
   for (const auto& [name, value] : raw_keys_) {
+    if (command.contains("--without raw-keys")) break;
     const auto found = content->raw.find(name);
     if (found != content->raw.end() && found->second == value) continue;
     Found(folder_, " differs from the cluster at the raw key ", Quote(name.second));
@@ -83,7 +84,9 @@ absl::Status Backups::ChooseMoment(ContinuousBackup& continuous) {
       const backup::Chain chain,
       backup::OpenMoment(PosixFileSystem(), catalog, {.until = moment}, [](const std::string&) {}));
   TKV_ASSIGN_OR_RETURN(content_, ContentOf(chain));
-  chosen_ = folder_ = Concat(catalog.folder, " --at ", moment);
+  const bool has_raw_keys = chain.back().manifest.has_raw_records();
+  chosen_ = folder_ = Concat(catalog.folder, " --at ", moment, " --without ",
+                             has_raw_keys ? "raw-changes" : "raw-keys");
   unfinished_.clear();  // Its folder is forgotten.
   return CompareWithSnapshot(content_);
 }
@@ -93,6 +96,12 @@ absl::Status Backups::CheckRestored() {
   TKV_ASSIGN_OR_RETURN(const Pairs restored, ReadRange(now, "a/", "a0"));
   if (const auto key = FirstDifference(restored, PartOf(content_.pairs, "a/", "a0"))) {
     Found("the restore of ", chosen_, " differs from its snapshot at key ", Quote(*key));
+  }
+  // Without a safe point, only the restore can make the stores refuse this read.
+  if (!restored.empty() &&
+      blocking::Snapshot(database_->ReadAt(1)).Get(restored.begin()->first).ok() &&
+      cluster_.safe_point() == 0) {
+    Found("the restored cluster answers a read from before its first moment");
   }
   for (const auto& [name, expected] : content_.raw) {
     const auto& [family, key] = name;
@@ -125,7 +134,7 @@ absl::StatusOr<std::string> Backups::Prepare() {
   if (!last_.empty() && random.OneIn(2)) command += " --base " + last_;
   if (random.OneIn(2)) return command;
   TKV_ASSIGN_OR_RETURN(const blocking::Snapshot now, blocking::Read(*database_));
-  return Concat(command, " --at ", now.timestamp());
+  return Concat(command, " --without raw-keys --at ", now.timestamp());
 }
 
 absl::StatusOr<Backups::Content> Backups::ReadFolder() const {

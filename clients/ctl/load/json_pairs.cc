@@ -60,8 +60,8 @@ class RecordFinder final : public nlohmann::json::json_sax_t {
     target_ = IsSameTitle(name, options_.key_column)     ? &key_
               : IsSameTitle(name, options_.value_column) ? &value_
                                                          : nullptr;
-    if (is_etcd_ && name == "lease" && options_.format.empty())
-      return Fail("a key has a lease; --format json loads such keys, which then never expire");
+    if (is_etcd_ && name == "lease" && !options_.drops_leases)
+      return Fail("a key has a lease; --without ttl loads such keys, which then never expire");
     return target_ == nullptr || !target_->has_value() ||
            Fail("the object has ", Quote(name), " twice");
   }

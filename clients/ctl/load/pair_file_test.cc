@@ -164,7 +164,10 @@ TEST(PairFile, NamesTheFlagsThatDecideBetweenTwoReadings) {
            {InUtf16("a\t1\n").substr(2), "--encoding UTF-16LE", {.encoding = "UTF-16LE"}, "a\t1\n"},
            {"a\t\xeb\n", "f:1: the text is not UTF-8", dump, "a\t\\xeb\n"},
            {etcd + "}]}", "--keys-only", json, "a\t\n"},
-           {etcd + R"(,"value":"MQ==","lease":7}]})", "a key has a lease", json, "a\t1\n"}}) {
+           {etcd + R"(,"value":"MQ==","lease":7}]})",
+            "a key has a lease",
+            {.drops_leases = true},
+            "a\t1\n"}}) {
     EXPECT_TRUE(Contains(LoadText(one.text).result, one.error));
     EXPECT_EQ(LoadText(one.text, one.options).result, one.result) << Escape(one.text);
   }
