@@ -251,7 +251,7 @@ class Follower {
     }
     if (!has_mark_) TKV_RETURN_IF_ERROR(SetMark(position_));
     absl::Status added = AddSegment(breaks);
-    // The refusals of older stores have no code.
+    // The refusal of a store has the code kUnknown.
     if (!absl::IsFailedPrecondition(added) && !absl::IsUnknown(added)) return added;
     TKV_ASSIGN_OR_RETURN(const auto horizon, cluster_->HorizonOf("", ""));
     const bool is_new = horizon.timestamp > std::max(position_.load(), breaks.last_deletion);
