@@ -186,8 +186,7 @@ absl::Status Ingester::Attempt(const Place& place, const carepb::IngestRequest& 
       StatusOfAttempt({.address = address, .timeout = timeout}, sent,
                       response.has_region_error() ? &response.region_error() : nullptr);
   if (status.ok()) routes_->Confirm(place);
-  if (absl::IsUnimplemented(status))
-    return Unimplemented(address, " is older, or has no scheduler");
+  if (absl::IsUnimplemented(status)) return Unimplemented(address, " cannot ingest tables");
   return status;
 }
 

@@ -288,7 +288,7 @@ Judgement Roster::JudgeSilent(const scheduler::StoreInfo& store, const Subject& 
   }
   const StoreId next = successor->last.store_id();
   const bool began_empty = successor->last.began_empty();
-  // If an older store has returned with its data, the missing disk is mounted again.
+  // If an earlier store has returned with its data, the missing disk is mounted again.
   const bool may_lack_disk = store.peers > 0 && (next > id || began_empty);
   Judgement judgement =
       JudgementOf(may_lack_disk ? Cause::kReplaced : Cause::kReplacedAndEmpty, subject,

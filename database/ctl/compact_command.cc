@@ -14,7 +14,7 @@ namespace {
 // StoreCompaction is the compaction of one store. It ends at the first error.
 struct StoreCompaction {
   const StoreCondition& store;
-  control::CareClient client;
+  control::ControlClient client;
   absl::StatusOr<carepb::CompactResponse> answer = carepb::CompactResponse();
   uint64_t bytes_before = 0;
 
@@ -22,11 +22,12 @@ struct StoreCompaction {
     if (!answer.ok()) return;
     request.mutable_context()->set_cluster_id(WithBinding(session.options).cluster->id());
     session.deadline.RepeatWhileSilent([&] {
-      answer = client.Ask(store.address, &control::CareClient::Stub::Compact, request);
+      answer = client.Ask(store.address, &control::ControlClient::Stub::Compact, request);
       return answer.status();
     });
     if (!absl::IsUnimplemented(answer.status())) return;
-    answer = absl::UnimplementedError("the server is too old, or is not a store with a scheduler");
+    answer =
+        absl::UnimplementedError("the server is a student's, or is not a store with a scheduler");
   }
 };
 
@@ -63,7 +64,7 @@ ExitCode RunCompact(Session& session, const Arguments& /*arguments*/) {
   logs.set_begins_logs(true);
   std::deque<StoreCompaction> compactions;
   for (const StoreCondition& store : cluster->stores) {
-    compactions.push_back({store, control::CareClient(session.options)});
+    compactions.push_back({store, control::ControlClient(session.options)});
     StoreCompaction& compaction = compactions.back();
     if (absl::IsDeadlineExceeded(store.error) || absl::IsUnavailable(store.error)) {
       compaction.answer = store.error;  // Do not wait for it again.

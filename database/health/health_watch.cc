@@ -7,6 +7,7 @@
 #include "common/env/coroutine.h"
 #include "common/env/wait_for.h"
 #include "common/transport/grpc_transport.h"
+#include "database/upgrades/release.h"
 #include "stage2-raftkv/raftstore/extras/handover.h"
 
 namespace tinykv::control {
@@ -22,7 +23,7 @@ constexpr Duration kResignTimeout = std::chrono::seconds(5);
 constexpr Duration kResignIdleTimeout = std::chrono::seconds(2);
 
 // Adds the settings with which one server affects the others, or their clients. Their order
-// is part of the protocol (carepb.Setting).
+// is part of the protocol (carepb.Setting), and so is the name tikv_protocol (CheckRelease()).
 void AddSettings(const ServerConfig& config, bool is_scheduler, carepb::Health& health) {
   const auto add = [&](const char* name, uint64_t value) {
     carepb::Setting& setting = *health.add_settings();
@@ -54,7 +55,7 @@ uint64_t SettingOf(const carepb::Health& health, carepb::Setting::Place place) {
   return place < health.settings_size() ? health.settings(place).value() : 0;
 }
 
-// Returns 0 for schedulers, and for older stores.
+// Returns 0 for schedulers.
 uint64_t KeepingTimeOf(const carepb::Health& health) {
   return health.server().is_scheduler() ? 0 : SettingOf(health, carepb::Setting::KEEP_VERSIONS);
 }
@@ -112,6 +113,7 @@ void HealthWatch::AnswerGreeting(UnaryCall& call, carepb::Identity self,
   carepb::Identity greeting;
   absl::Status status = call.Parse(greeting);
   if (status.ok()) status = check(greeting);
+  if (status.ok() && greeting.has_health()) status = CheckRelease(greeting.health(), "the caller");
   if (status.ok() && greeting.has_health()) {
     neighbours_.Hear(greeting.health());
     *self.mutable_health() = own();
@@ -129,7 +131,7 @@ std::map<StoreId, int> HealthWatch::PrepareStop() {
   const HealthMap heard = neighbours_.Heard();
   std::map<StoreId, int> ranks;
   for (const auto& [id, address] : parts_.transport.Addresses()) {
-    // A server that tells no health is down, or runs an older program.
+    // A server that tells no health is down, or is a student's.
     const auto found = heard.find({parts_.is_scheduler, id});
     ranks[id] = RankOf(found == heard.end() ? State::kDegraded : StateOf(found->second));
   }

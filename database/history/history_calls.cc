@@ -43,7 +43,7 @@ asio::awaitable<absl::StatusOr<kvextpb::ChangesResponse>> ReadUnbrokenChanges(
   rangepb::DeletionResponse last;
   const char* const path = "/rangepb.History/FindDeletion";
   const absl::Status asked = co_await scheduler.AskScheduler(path, question, last);
-  // An older scheduler allows no breaks.
+  // A student's scheduler allows no breaks.
   if (!asked.ok() && !absl::IsUnimplemented(asked)) co_return BusyIfUnavailable(asked);
   if (last.timestamp() <= request.after()) co_return response;
   co_return FailedPrecondition("a range of the watched keys ",
@@ -77,9 +77,9 @@ asio::awaitable<absl::StatusOr<uint64_t>> RecordBreak(ranges::ClusterCaller& sch
   const char* const path = "/rangepb.History/NoteDeletion";
   TKV_CO_RETURN_IF_ERROR(BusyIfUnavailable(co_await scheduler.AskScheduler(path, note, noted)));
   keys.set_timestamp(noted.timestamp());
-  rangepb::DeletedRanges breaks;
-  *breaks.add_ranges() = std::move(keys);
-  guard.Learn(breaks);
+  // The answer also has the breaks that no store has made, such as the beginning of a restore.
+  *noted.mutable_all()->add_ranges() = std::move(keys);
+  guard.Learn(noted.all());
   co_return noted.timestamp();
 }
 
@@ -111,7 +111,8 @@ asio::awaitable<absl::Status> IngestAsBreak(ranges::ClusterCaller& scheduler, Hi
   const HistoryGuard::Change change(guard, keys);
   const absl::Status recorded = (co_await RecordBreak(scheduler, guard, keys)).status();
   // After this error, a restore uses ordinary writes.
-  if (absl::IsUnimplemented(recorded)) co_return FailedPrecondition("the scheduler is too old");
+  if (absl::IsUnimplemented(recorded))
+    co_return FailedPrecondition("the scheduler records no breaks");
   TKV_CO_RETURN_IF_ERROR(recorded);
   co_return co_await ProposeTo(store, command);
 }

@@ -26,7 +26,7 @@ asio::awaitable<absl::StatusOr<uint64_t>> RecordBreak(ranges::ClusterCaller& sch
                                                       rangepb::DeletedRange keys);
 
 // Proposes a command with the tables of a restore, as a break of their keys.
-// Errors: region errors; kFailedPrecondition if the scheduler is too old to record the break.
+// Errors: region errors; kFailedPrecondition if the scheduler cannot record the break.
 asio::awaitable<absl::Status> IngestAsBreak(ranges::ClusterCaller& scheduler, HistoryGuard& guard,
                                             raftstore::Store& store,
                                             raft_cmdpb::RaftCmdRequest command);

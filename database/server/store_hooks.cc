@@ -10,7 +10,7 @@
 #include "common/server/rpc.h"
 #include "common/storage/region_error.h"
 #include "common/transport/grpc_transport.h"
-#include "database/check_in/care_client.h"
+#include "database/check_in/control_client.h"
 #include "database/check_in/orphans.h"
 #include "database/check_in/roster.h"
 #include "database/check_in/scheduler_probe.h"
@@ -26,6 +26,7 @@
 #include "database/tikv/raw_calls.h"
 #include "database/tikv/store_calls.h"
 #include "database/upgrades/format_level.h"
+#include "database/upgrades/release.h"
 #include "stage2-raftkv/raftstore/compact_log.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage2-raftkv/server/store_server.h"
@@ -221,6 +222,7 @@ class CheckIn final : public StoreHooks {
   }
   bool IsSuspended() const override { return check_.is_suspended(); }
   bool TrustsClock() const override { return check_.TrustsClock(); }
+  DateRange Date() const override { return check_.Date(); }
   bool MayRaiseSafePoint() const override { return watch_->MayRaiseSafePoint(); }
   uint32_t format_level() const override { return check_.format_level(); }
   absl::Status CheckFormatLevel(uint32_t level, std::string_view feature) const override {
@@ -361,22 +363,35 @@ class CheckIn final : public StoreHooks {
     const auto send = [this] {
       carepb::CheckInRequest request = check_.NextRequest();
       for (carepb::Orphan& orphan : orphans_->Take()) *request.add_orphans() = std::move(orphan);
-      return to_scheduler_.Ask(*scheduler_, &CareClient::Stub::CheckIn, std::move(request));
+      return to_scheduler_.Ask(*scheduler_, &ControlClient::Stub::CheckIn, std::move(request));
     };
     auto answer = send();
     if (absl::IsUnimplemented(answer.status())) {
-      check_.OnOldScheduler();
+      check_.OnSchedulerWithoutCheckIns();
       return carepb::CheckInResponse();
     }
     // The connection stays with the cluster that it has met first, which may be the wrong one.
     if (absl::IsFailedPrecondition(answer.status())) scheduler_.reset();
     TKV_RETURN_IF_ERROR(answer.status());
-    absl::Status why = check_.OnAnswer(*answer);
+    absl::Status why = CheckSchedulersRelease();
+    if (why.ok()) why = check_.OnAnswer(*answer);
     if (why.ok()) return answer;
     if (absl::IsDataLoss(why)) send().IgnoreError();
     MutexLock lock(mutex_);
     verdict_ = why;
     return why;
+  }
+
+  // Refuses a scheduler that takes check-ins, but is too old. Asks until it has had one answer.
+  absl::Status CheckSchedulersRelease() {
+    if (knows_release_) return absl::OkStatus();
+    const auto leader = WaitFor(InlineExecutor(), scheduler_->FindLeader());
+    if (!leader.ok()) return absl::OkStatus();
+    const auto report = to_scheduler_.Ask((*leader)->address, &ControlClient::Stub::GetHealth,
+                                          carepb::HealthRequest());
+    if (absl::IsUnimplemented(report.status())) return OldReleaseError("the scheduler");
+    knows_release_ = report.ok();
+    return report.ok() ? CheckRelease(report->own(), "the scheduler") : absl::OkStatus();
   }
 
   const ServerConfig& config_;
@@ -396,7 +411,8 @@ class CheckIn final : public StoreHooks {
 
   // After Start(), only asking_ uses these.
   std::unique_ptr<SchedulerConnection> scheduler_;
-  CareClient to_scheduler_{options_};
+  ControlClient to_scheduler_{options_};
+  bool knows_release_ = false;
 
   // The store's actor may use the finder when this object is gone.
   const std::shared_ptr<OrphanFinder> orphans_ = std::make_shared<OrphanFinder>();

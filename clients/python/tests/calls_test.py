@@ -44,6 +44,7 @@ def test_tuple_keys_keep_their_order_and_their_format():
     assert {sum(key.startswith(pack(part)) for key in keys) for part in parts} == {len(parts) + 1}
     stored = "01 0201 037efe 048000000000000000 0500ff0001 06610001"
     assert pack(None, True, -1, -0.0, b"\0", "a") == bytes.fromhex(stored)
+    assert pack(uuid.UUID(int=1)) == b"\x07" + uuid.UUID(int=1).bytes
     zoned = datetime(1970, 1, 1, 8, 0, 0, 1, timezone(timedelta(hours=8)))
     assert pack(zoned, (None, ())) == bytes.fromhex("088000000000000001 0901090000")
     for key in (b"text", b"\x03\x81\0", b"\x08" + bytes(8), b"\x09" * 4000):

@@ -84,7 +84,7 @@ def test_get_for_update_reads_the_newest_value_unless_the_key_was_written(db):
 
 
 def test_many_keys_are_locked_with_few_requests(db, connect, address):
-    def grant_one(send):  # An older store answers like this.
+    def grant_one(send):  # A store may lock only some of the keys.
         response = pb.LockResponse.FromString(send())
         response.ClearField("more")
         return response.SerializeToString()

@@ -76,7 +76,7 @@ class AsyncioRuntime:
         self._starter = starter
         self._batches: dict[_Target, list[_Call]] = {}
         self._running: dict[tuple[asyncio.AbstractEventLoop, str], asyncio.Event] = {}
-        self._without_batches: set[str] = set()  # These stores are too old for them.
+        self._without_batches: set[str] = set()  # Students' stores take none.
 
     async def call(
         self, address: str, method: Method[Any, Any], body: bytes, timeout: float

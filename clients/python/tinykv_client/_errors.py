@@ -8,7 +8,7 @@ from . import _messages as pb
 class Refusal(enum.Enum):
     """The kind of a RefusedError."""
 
-    UNKNOWN = pb.REFUSAL_NO_REFUSAL  # Older stores name no kind.
+    UNKNOWN = pb.REFUSAL_NO_REFUSAL  # The original TinyKV names no kind.
     BAD_REQUEST = pb.REFUSAL_BAD_REQUEST  # For example, a key is too long.
     WRONG_STATE = pb.REFUSAL_WRONG_STATE  # For example, the old versions are gone.
     OUT_OF_RESOURCES = pb.REFUSAL_OUT_OF_RESOURCES

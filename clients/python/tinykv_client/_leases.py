@@ -64,7 +64,7 @@ class Candidate:
 
     async def holder(self, txn: Txn) -> str | None:
         holder = await self._holder_in(txn)
-        # An older client writes only an id.
+        # A record from before 1.1.0 has only an id.
         return None if holder is None else holder.decode().split(" ", 1)[-1]
 
     async def acquire(self, txn: Txn) -> bool:

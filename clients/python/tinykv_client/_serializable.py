@@ -90,7 +90,7 @@ class Reservation:
     def __init__(self, cluster: Cluster) -> None:
         self.is_needed = False
         self._cluster = cluster
-        self._is_refused = False  # A store is too old, or has too many reservations.
+        self._is_refused = False  # A store takes no reservations, or has too many.
         self._renewals = 0  # with the current _since
         self._conflicts = 0
         self._wasted_seconds = 0.0

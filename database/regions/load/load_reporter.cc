@@ -60,7 +60,7 @@ class SentLoad final : public LoadReporter {
     loadpb::ReportResponse response;
     const absl::Status status = WaitFor(
         InlineExecutor(), caller_.AskScheduler("/loadpb.Dashboard/Report", request, response));
-    // An older scheduler takes no load. The job "report" names a scheduler that is missing.
+    // A student's scheduler takes no load. The job "report" names a scheduler that is missing.
     const bool is_known = absl::IsUnimplemented(status) || absl::IsUnavailable(status) ||
                           absl::IsDeadlineExceeded(status) || absl::IsNotFound(status);
     monitor_.Report(kReportLoadJob, is_known ? absl::OkStatus() : status);
