@@ -23,7 +23,7 @@ from tinykv.git import git
 from tinykv.workspace import EDITABLE, HANDOUT, Workspace
 
 from . import examples, exercise_list, leaks, open_classes, trim
-from .exercise_list import TRACK
+from .exercise_list import TRACK as TRACK
 from .open_classes import OpenClass
 
 # A hand-out has all folders but these. The others include nothing from them.

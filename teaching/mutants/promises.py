@@ -1,4 +1,4 @@
-"""Checks the table of promises, which teaching/planted-bugs/README.md explains, without building."""
+"""Checks the table of promises without building. See teaching/planted-bugs/README.md."""
 
 import re
 import tomllib

@@ -64,7 +64,8 @@ class LossTest(ClusterTest):
             STORES=self.addresses(),
         )
         self.assertGreater(self.seconds(), before)
-        self.assertEqual(self.insist("--address", self.scheduler.address, "dump", "--without=raw-keys"), PAIRS)
+        dumped = self.insist("--address", self.scheduler.address, "dump", "--without=raw-keys")
+        self.assertEqual(dumped, PAIRS)
         self.assertEqual(self.insist("dump", "--cf", "lock"), RAW_PAIRS)
         self.split("c")
         _, new, old = (region["region"] for region in self.objects("region", "list"))

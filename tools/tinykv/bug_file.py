@@ -1,7 +1,7 @@
 """Reads and writes files of planted bugs, such as teaching/planted-bugs/2a.bugs.
 
-A bug is a head and some replacements of text, and so is a right variant. teaching/planted-bugs/README.md
-explains the format.
+A bug is a head and some replacements of text, and so is a right variant.
+teaching/planted-bugs/README.md explains the format.
 """
 
 import difflib

@@ -80,7 +80,8 @@ class HandoutTest(unittest.TestCase):
         for course in (Course(tracks=("engine",)), Course(level=OPEN, tracks=("engine",))):
             with self.subTest(course.level):
                 files = tree.whole_tree(reference, "", course)
-                self.assertEqual([name for name in files if name.startswith("teaching/answer-key")], [])
+                keys = [name for name in files if name.startswith("teaching/answer-key")]
+                self.assertEqual(keys, [])
                 pages = [file.text or "" for name, file in files.items() if name.endswith(".md")]
                 text = " ".join(" ".join(pages).split())
                 self.assertIn("Predict before coding", text)
