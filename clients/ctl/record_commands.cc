@@ -10,9 +10,9 @@
 #include <nlohmann/json.hpp>
 
 #include "clients/ctl/additions.h"
+#include "clients/ctl/cluster_time.h"
 #include "clients/ctl/commands.h"
 #include "clients/ctl/table.h"
-#include "clients/ctl/time_text.h"
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
 #include "common/client/raw_scanner.h"
@@ -213,7 +213,7 @@ absl::Status PrintLocks(Session& session, const Arguments& arguments) {
   TKV_ASSIGN_OR_RETURN(const uint64_t now, NewTimestamp(session));
   uint64_t newest = std::numeric_limits<uint64_t>::max();
   if (!arguments.moment.empty()) {
-    TKV_ASSIGN_OR_RETURN(newest, ParseMoment(arguments.moment, now));
+    TKV_ASSIGN_OR_RETURN(newest, ReadMoment(session.options, session.clock, arguments.moment, now));
   }
   RawScanner scanner(session.client.Records(), {.column_family = ColumnFamily::kLock});
   const uint64_t limit = session.LimitOf(arguments.limit);

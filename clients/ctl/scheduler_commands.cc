@@ -12,7 +12,7 @@
 #include "clients/ctl/cluster_view.h"
 #include "clients/ctl/commands.h"
 #include "clients/ctl/table.h"
-#include "clients/ctl/time_text.h"
+#include "clients/ctl/cluster_time.h"
 #include "common/client/cluster_status.h"
 #include "common/storage/timestamp.h"
 
@@ -204,6 +204,13 @@ ExitCode RunTso(Session& session, const Arguments& arguments) {
   if (!timestamp.ok()) return session.Fail(timestamp.status());
   const std::string time = DateText(*timestamp);
   const uint64_t counter = *timestamp & ((1 << kLogicalBits) - 1);
+  // A given timestamp needs no cluster.
+  if (!arguments.timestamp) {
+    const auto timeline = ReadTimeline(session.options, session.clock, *timestamp);
+    if (!timeline.ok()) return session.Fail(timeline.status());
+    const std::string doubt = DoubtAboutDate(*timestamp, *timeline);
+    if (!doubt.empty() && !session.json) session.err << "tinykv-ctl: " << doubt << '\n';
+  }
   if (session.json) {
     // Many programs read numbers in JSON as floating-point numbers, which would change this one.
     session.PrintJson({{"timestamp", Concat(*timestamp)}, {"time", time}, {"counter", counter}});

@@ -2,8 +2,8 @@
 #include <utility>
 
 #include "clients/ctl/additions.h"
+#include "clients/ctl/cluster_time.h"
 #include "clients/ctl/key_access.h"
-#include "clients/ctl/time_text.h"
 #include "common/base/status.h"
 #include "common/client/txn/blocking.h"
 #include "common/client/txn/database.h"
@@ -90,8 +90,9 @@ class TxnKeys final : public KeyAccess {
   absl::StatusOr<blocking::Snapshot> ReadSnapshot() {
     if (!timestamp_) {
       TKV_ASSIGN_OR_RETURN(const blocking::Snapshot now, blocking::Read(*database_));
-      TKV_ASSIGN_OR_RETURN(
-          timestamp_, moment_.empty() ? now.timestamp() : ParseMoment(moment_, now.timestamp()));
+      const std::string moment = moment_.empty() ? "now" : moment_;
+      TKV_ASSIGN_OR_RETURN(timestamp_,
+                           ReadMoment(session_.options, clock_, moment, now.timestamp()));
     }
     return blocking::Snapshot(database_->ReadAt(*timestamp_));
   }

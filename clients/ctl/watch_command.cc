@@ -1,3 +1,5 @@
+#include "clients/ctl/watch_command.h"
+
 #include <chrono>
 #include <string>
 #include <utility>
@@ -5,8 +7,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "clients/ctl/cluster_time.h"
 #include "clients/ctl/commands.h"
-#include "clients/ctl/time_text.h"
 #include "common/base/status.h"
 #include "common/client/txn/blocking.h"
 
@@ -14,19 +16,6 @@ namespace tinykv::ctl {
 namespace {
 
 constexpr Duration kCompleteInterval = std::chrono::seconds(1);
-
-void PrintChange(Session& session, const Arguments& arguments, const tinykv::Change& change) {
-  if (session.json) {
-    nlohmann::ordered_json object = {{"timestamp", Concat(change.timestamp)},
-                                     {"key", session.Text(change.key)}};
-    if (change.value) object["value"] = session.Text(*change.value);
-    return session.PrintJson(object);
-  }
-  session.out << change.timestamp << (change.value ? "\tput\t" : "\tdelete\t")
-              << session.Text(change.key, arguments.form());
-  if (change.value) session.out << '\t' << session.Text(*change.value, arguments.form());
-  session.out << '\n';
-}
 
 // Prints changes until the stream has reached `now`, or forever if the user wants to follow it.
 absl::Status PrintChanges(Session& session, const Arguments& arguments, ChangeStream stream,
@@ -63,7 +52,8 @@ absl::Status WatchRange(Session& session, const Arguments& arguments) {
   TKV_ASSIGN_OR_RETURN(const blocking::Snapshot present, blocking::Read(*database));
   uint64_t after = present.timestamp();
   if (!arguments.moment.empty()) {
-    TKV_ASSIGN_OR_RETURN(after, ParseMoment(arguments.moment, present.timestamp()));
+    TKV_ASSIGN_OR_RETURN(after,
+                         ReadMoment(session.options, session.clock, arguments.moment, after));
   }
   // A stream that follows the changes reports each outage, and tries again.
   arguments.follows ? session.deadline.ForEachCall() : session.deadline.BeginJob();
@@ -72,6 +62,19 @@ absl::Status WatchRange(Session& session, const Arguments& arguments) {
 }
 
 }  // namespace
+
+void PrintChange(Session& session, const Arguments& arguments, const tinykv::Change& change) {
+  if (session.json) {
+    nlohmann::ordered_json object = {{"timestamp", Concat(change.timestamp)},
+                                     {"key", session.Text(change.key)}};
+    if (change.value) object["value"] = session.Text(*change.value);
+    return session.PrintJson(object);
+  }
+  session.out << change.timestamp << (change.value ? "\tput\t" : "\tdelete\t")
+              << session.Text(change.key, arguments.form());
+  if (change.value) session.out << '\t' << session.Text(*change.value, arguments.form());
+  session.out << '\n';
+}
 
 ExitCode RunWatch(Session& session, const Arguments& arguments) {
   const absl::Status status = WatchRange(session, arguments);

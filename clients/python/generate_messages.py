@@ -19,7 +19,8 @@ PROTO = Path(__file__).resolve().parents[2] / "proto"
 
 # The output has these calls, and the messages that they need.
 CALLS = {
-    "schedulerpb.Scheduler": "GetMembers Tso GetAllStores ScanRegions UpdateGCSafePoint",
+    "schedulerpb.Scheduler": """
+        GetMembers Tso GetAllStores ScanRegions GetGCSafePoint UpdateGCSafePoint""",
     "tinykvpb.TinyKv": """
         RawGet RawPut RawDelete RawScan RawPutWithTTL RawGetKeyTTL RawCompareAndSwap
         KvGet KvBatchGet KvScan KvChanges KvLock KvPrewrite KvCommit KvBatchRollback
@@ -33,6 +34,7 @@ BATCH = ".kvextpb.CallBatch"
 RENAMED = {
     ".errorpb.Error": "RegionError",
     ".kvrpcpb.KeyError": "KeyProblem",
+    ".schedulerpb.ClockHistory.Period": "ClockPeriod",
     ".schedulerpb.Error": "SchedulerError",
 }
 
@@ -56,7 +58,8 @@ def compile_files() -> pb.FileDescriptorSet:
 
 def messages_of(files: pb.FileDescriptorSet) -> dict[str, pb.DescriptorProto]:
     """Returns the messages by their full names."""
-    return {f".{file.package}.{one.name}": one for file in files.file for one in file.message_type}
+    outer = {f".{file.package}.{one.name}": one for file in files.file for one in file.message_type}
+    return outer | {f"{name}.{one.name}": one for name in outer for one in outer[name].nested_type}
 
 
 def calls_of(files: pb.FileDescriptorSet) -> dict[str, pb.MethodDescriptorProto]:

@@ -75,13 +75,22 @@ Answer<DeletionResponse> NoteDeletion(Leadership& leadership, const DeletionRequ
   TKV_CO_RETURN_IF_ERROR(co_await SaveBreaks(leadership, all));
   DeletionResponse response;
   response.set_timestamp(range.timestamp());
+  *response.mutable_all() = std::move(all);
   co_return response;
 }
 
-Answer<DeletionResponse> NoteRestore(Leadership& leadership, const DeletionRequest& /*request*/) {
+Answer<DeletionResponse> NoteRestore(Leadership& leadership, const DeletionRequest& request) {
   TKV_CO_ASSIGN_OR_RETURN(const auto now, co_await leadership.timestamps().Take(1));
   TKV_CO_ASSIGN_OR_RETURN(auto all, ParseDeletions(leadership.records().deleted_ranges));
   all.set_restored_at(std::max(all.restored_at(), ToNumber(now)));
+  // A backup has no past. So before the cluster's own history, a reader would find no keys.
+  const auto& jumps = leadership.records().clock_history.jumps();
+  const int64_t created_ms = !jumps.empty() && jumps[0].from_ms() == 0 ? jumps[0].to_ms() : 0;
+  rangepb::DeletedRange all_keys;
+  all_keys.set_cause(rangepb::DeletedRange::Restore);
+  all_keys.set_timestamp(request.has_range() ? ToNumber(now)
+                                             : static_cast<uint64_t>(created_ms) << kLogicalBits);
+  if (all_keys.timestamp() != 0) AddDeletion(all, all_keys, leadership.records().safe_point);
   TKV_CO_RETURN_IF_ERROR(co_await SaveBreaks(leadership, all));
   DeletionResponse response;
   response.set_timestamp(all.restored_at());
@@ -134,7 +143,7 @@ Answer<DeletionResponse> FindForStream(SchedulerParts parts, const DeletionReque
   co_return co_await parts.scheduler.Serve(FindDeletion, request);
 }
 
-// Older clients raise the safe point in etcd. They send this call to any member.
+// Older clients of TiKV raise the safe point in etcd. They send this call to any member.
 Answer<etcdserverpb::PutResponse> PutSafePoint(ClusterCaller& caller,
                                                const etcdserverpb::PutRequest& request) {
   uint64_t target = 0;
@@ -193,7 +202,7 @@ Answer<uint64_t> AskLeaderForSafePoint(scheduler::Scheduler& scheduler, Executor
       request.mutable_header()->set_cluster_id(members.header().cluster_id());
       schedulerpb::GetGCSafePointResponse response;
       const std::string address = AddressInUrl(members.leader().client_urls(0));
-      // Followers refuse this call, so it cannot go round in a circle. Older leaders know it, too.
+      // Followers refuse this call, so it cannot go round in a circle.
       const std::string path = "/schedulerpb.Scheduler/GetGCSafePoint";
       status = co_await caller.Send(address, path, request, response, kSafePointAttemptTimeout);
       if (status.ok()) status = StatusOfHeader(response.header());

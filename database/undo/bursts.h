@@ -14,8 +14,16 @@ struct Burst {
   uint64_t changes = 0;
   uint64_t first = UINT64_MAX;  // the commit timestamps of its first and its last change
   uint64_t last = 0;
+  // This commit has at least `surplus` changes more than all others together. That is the majority
+  // vote of Boyer and Moore, which needs no counter for each commit.
+  uint64_t main_commit = 0;
+  uint64_t surplus = 0;
+  // If the burst stands out from a longer busy time, this is when that has begun and ended.
+  uint64_t busy_first = 0;
+  uint64_t busy_last = 0;
 
-  bool operator==(const Burst&) const = default;
+  // Returns whether `main_commit` surely has most of the changes, but not all.
+  bool HasMainCommit() const { return first != last && 2 * surplus > changes; }
 };
 
 class BurstFinder {

@@ -5,19 +5,21 @@
 
 #include <nlohmann/json.hpp>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_replace.h"
 #include "clients/ctl/progress_bar.h"
-#include "common/storage/timestamp.h"
 #include "database/backup/continuous_commands.h"
+#include "database/ctl/interrupt_note.h"
 #include "database/ctl/operator_commands.h"
-#include "database/undo/bursts.h"
+#include "database/undo/burst_report.h"
 #include "database/undo/undo.h"
 
 namespace tinykv::ctl {
 namespace {
 
+using undo::CountedWithThousands;
 using undo::Fate;
 
-constexpr size_t kBurstsShown = 5;
 constexpr uint64_t kExamplesShown = 3;
 constexpr uint64_t kLeftAloneShown = 20;
 // An interrupted undo can be continued for this long.
@@ -34,8 +36,13 @@ constexpr std::array<FateWords, undo::kFates> kFateWords = {
      {"written_again", "written again, will be left alone"},
      {"as_before", "already as before"}}};
 
-std::string CountedWithThousands(uint64_t count, const char* noun) {
-  return Concat(WithThousands(count), ' ', noun, count == 1 ? "" : "s");
+// Returns a word that a shell reads as `text`.
+std::string ShellWord(const std::string& text) {
+  const auto is_plain = [](char byte) {
+    return absl::ascii_isalnum(byte) || std::string_view("/.,:_-").contains(byte);
+  };
+  if (!text.empty() && std::ranges::all_of(text, is_plain)) return text;
+  return Concat('\'', absl::StrReplaceAll(text, {{"'", R"('\'')"}}), '\'');
 }
 
 absl::StatusOr<KeySpan> RangeToUndo(const Arguments& arguments) {
@@ -59,26 +66,23 @@ class UndoDialog {
   absl::Status ShowBursts() {
     uint64_t after = history_.oldest();
     if (!arguments_.moment.empty()) {
-      TKV_ASSIGN_OR_RETURN(const Period from, ParseStrictly(arguments_.moment, history_.now()));
-      after = std::max(after, from.first - 1);
+      TKV_ASSIGN_OR_RETURN(const Period from, ParsePeriod(arguments_.moment, timeline_));
+      after = std::max(after + 1, from.first) - 1;
     }
-    undo::BurstFinder deletions;
-    undo::BurstFinder writes;
+    undo::BurstReport report(session_, timeline_);
     TKV_RETURN_IF_ERROR(history_.ReadChanges(after, [&](const kvextpb::Change& change) {
-      (change.has_value() ? writes : deletions).Add(change.commit_version());
+      report.Add(change);
       return absl::OkStatus();
     }));
-    Say(RangeText(), ": ", CountedWithThousands(deletions.changes(), "deletion"), " and ",
-        CountedWithThousands(writes.changes(), "write"),
-        after == 0 ? "" : " since " + MomentText(after, history_.now()), '\n');
+    Say(RangeText(), ": ", report.TotalsText(),
+        after == 0 ? "" : " since " + MomentText(after, timeline_), '\n');
     NoteGap(after, "some are missing here");
-    size_t shown = PrintBursts(deletions, "deletion", " --only-deletions");
-    if (!arguments_.only_deletions) shown += PrintBursts(writes, "write", "");
-    Say(shown > 0 ? "To see what an undo would do, repeat the command with one of these lines.\n"
+    const size_t shown = report.Print(history_.now(), arguments_.only_deletions);
+    Say(shown > 0 ? "To see what an undo would do, repeat the command with --from and --to.\n"
                     "A period also has the good changes that came just before or after a mistake. "
                     "Add --all to check each key.\n"
                   : "No period stands out. Name one with --from and --to.\n");
-    if (deletions.changes() + writes.changes() == 0) Say(HintForPrefix());
+    if (report.empty()) Say(HintForPrefix());
     if (after == history_.horizon() && after != 0 && arguments_.directory.empty()) {
       Say("Older changes can be undone only from a continuous backup, with --backup FOLDER.\n");
     }
@@ -88,8 +92,8 @@ class UndoDialog {
   // Returns false if the user has not said yes.
   absl::StatusOr<bool> Revert() {
     TKV_ASSIGN_OR_RETURN(const undo::Request request, ReadRequest());
-    Say(RangeText(), "\nfrom ", MomentText(request.after + 1, history_.now()), "\n  to ",
-        MomentText(request.until, history_.now()), '\n');
+    Say(RangeText(), "\nfrom ", MomentText(request.after + 1, timeline_), "\n  to ",
+        MomentText(request.until, timeline_), '\n');
     undo::Undo undo(history_, request);
     TKV_ASSIGN_OR_RETURN(const undo::Plan plan,
                          undo.Preview([this](const undo::Item& item) { ShowItem(item); }));
@@ -131,20 +135,15 @@ class UndoDialog {
     }
   }
 
-  size_t PrintBursts(const undo::BurstFinder& finder, const char* noun, const char* flags) {
-    const std::vector<undo::Burst> bursts = finder.Largest(kBurstsShown, history_.now());
-    for (const auto& [changes, first, last] : bursts) {
-      if (session_.json) {
-        session_.PrintJson({{"burst", Concat(noun, 's')},
-                            {"changes", changes},
-                            {"from", Concat(first)},
-                            {"to", Concat(last)}});
-      }
-      const uint64_t seconds = (MillisecondsOf(last) - MillisecondsOf(first)) / 1000 + 1;
-      Say(CountedWithThousands(changes, noun), " within ", seconds, " s, from ",
-          MomentText(first, history_.now()), "\n    --from ", first, " --to ", last, flags, '\n');
-    }
-    return bursts.size();
+  // Returns the command that reverts the commits of this range between two timestamps.
+  std::string CommandFor(uint64_t first, uint64_t last) const {
+    const bool looks_like_option = arguments_.key.starts_with('-');
+    return Concat("tinykv-ctl --address ", ShellWord(session_.options.address), " undo",
+                  looks_like_option ? "" : ' ' + ShellWord(arguments_.key),
+                  arguments_.is_prefix ? " --prefix" : "",
+                  arguments_.end.empty() ? "" : " --end=" + ShellWord(arguments_.end),
+                  arguments_.literal ? " --raw" : "", " --from ", first, " --to ", last,
+                  looks_like_option ? " -- " + ShellWord(arguments_.key) : "");
   }
 
   // "20m" and "now" mean something else when the user repeats the command. So the name of a hold
@@ -175,12 +174,13 @@ class UndoDialog {
         return request;
       }
     }
-    TKV_ASSIGN_OR_RETURN(const Period from, ParseStrictly(arguments_.moment, history_.now()));
-    TKV_ASSIGN_OR_RETURN(const Period to, ParseStrictly(arguments_.last_moment, history_.now()));
+    TKV_ASSIGN_OR_RETURN(const Period from, ParsePeriod(arguments_.moment, timeline_));
+    TKV_ASSIGN_OR_RETURN(const Period to, ParsePeriod(arguments_.last_moment, timeline_));
     if (to.last < from.first) {
       return InvalidArgument("--from is ", DateText(from.first),
                              ", but --to is earlier: ", DateText(to.last));
     }
+    if (from.first == 0) return InvalidArgument("--from would be ", DateText(0));
     request.after = from.first - 1;
     request.until = to.last;
     return request;
@@ -229,8 +229,19 @@ class UndoDialog {
           count > kExamplesShown && !arguments_.lists_all ? "    ...\n" : "");
     }
     object["is_atomic"] = plan.is_atomic;
+    object["added_and_deleted"] = plan.added_and_deleted;
+    object["split_transactions"] = plan.split_transactions;
     if (session_.json) session_.PrintJson(object);
-    if (keys == 0) {
+    if (plan.added_and_deleted > 0) {
+      Say(CountedWithThousands(plan.added_and_deleted, "key"),
+          ": added and then deleted in this time; --only-deletions brings such keys back\n");
+    }
+    if (plan.same_after > 0) {
+      Say(CountedWithThousands(plan.same_after, "key"),
+          ": changed, but the same at the end of this time as before it\n");
+    }
+    PrintSplits(plan);
+    if (keys + plan.added_and_deleted + plan.same_after == 0) {
       Say("Nothing was ", request.only_deletions ? "deleted" : "changed",
           " there in this time. Without --to, the command shows when the range has changed.\n",
           HintForPrefix());
@@ -239,6 +250,19 @@ class UndoDialog {
           plan.is_atomic ? " in one transaction.\n"
                          : ". That is too much for one transaction, so it is not atomic: readers "
                            "will see it partly done.\n");
+    }
+  }
+
+  void PrintSplits(const undo::Plan& plan) {
+    if (plan.split_transactions > 0) {
+      Say(CountedWithThousands(plan.split_transactions, "transaction"),
+          " will be reverted only in part, which can make the data inconsistent. The other changes "
+          "stay, because they are outside the range",
+          arguments_.only_deletions ? ", are no deletions," : "", " or were overwritten later.\n");
+    }
+    if (!plan.split_count_error.ok()) {
+      Note("cannot count all transactions that would be reverted only in part: ",
+           MessageOf(plan.split_count_error));
     }
   }
 
@@ -255,9 +279,11 @@ class UndoDialog {
         Note("cannot record this undo (", MessageOf(held), "); if it is interrupted, use ", exact);
       }
     }
+    const std::string continuation = record_.empty() ? exact : "the same command";
     undo::Outcome outcome;
     absl::Status status;
     {
+      const InterruptNote note(Concat("the undo is not finished; ", continuation, " continues it"));
       ProgressBar bar("undo", session_.err, session_.clock, session_.show_progress);
       status = undo.Apply(
           plan, outcome, [&](const undo::Item& item) { ShowLeftAlone(item, outcome.left_alone); },
@@ -266,8 +292,7 @@ class UndoDialog {
     if (!status.ok()) {
       return WithMessage(
           status, Concat(MessageOf(status), "; at least ", outcome.undone, " of ", plan.writes,
-                         " keys are undone, and ", record_.empty() ? exact : "the same command",
-                         " continues"));
+                         " keys are undone, and ", continuation, " continues"));
     }
     PrintOutcome(outcome);
     if (const absl::Status ended = record_.empty() ? absl::OkStatus() : cluster.EndHold(record_);
@@ -300,9 +325,10 @@ class UndoDialog {
     Say("undone: ", CountedWithThousands(outcome.undone, "key"), " in ",
         CountedWithThousands(outcome.transactions, "transaction"),
         "; left alone: ", WithThousands(outcome.left_alone), "\nto undo this ",
-        is_continued_ ? "part of the undo" : "undo", ": --from ", outcome.first_commit, " --to ",
-        outcome.last_commit,
-        outcome.transactions > 1 ? " (other writes to the range may lie between these)\n" : "\n");
+        is_continued_ ? "part of the undo" : "undo", ": ",
+        CommandFor(outcome.first_commit, outcome.last_commit), '\n',
+        outcome.transactions > 1 ? "Other writes to the range may lie between these moments.\n"
+                                 : "");
     if (is_continued_) {
       Say("The interrupted run has made its changes before these moments. Without --to, the "
           "command shows when.\n");
@@ -313,6 +339,7 @@ class UndoDialog {
   const Arguments& arguments_;
   const KeySpan& range_;
   undo::RangeHistory& history_;
+  const Timeline& timeline_ = history_.timeline();
   std::string record_;  // the name of the hold, or "" if there is none
   bool is_continued_ = false;
   std::array<uint64_t, undo::kFates> seen_ = {};

@@ -4,7 +4,10 @@
 
 #include "clients/ctl/time_text.h"
 #include "common/base/status.h"
+#include "common/client/refusal.h"
 #include "common/client/txn/blocking.h"
+#include "common/storage/clock_history.h"
+#include "database/backup/clock_file.h"
 #include "database/backup/segment_file.h"
 
 namespace tinykv::ctl::undo {
@@ -13,11 +16,7 @@ namespace {
 absl::StatusOr<Values> ReadFromSnapshot(const blocking::Snapshot& snapshot,
                                         const std::vector<std::string>& keys) {
   absl::StatusOr<Values> values = snapshot.GetMany(keys);
-  // The values may be too large for a message or for the store, whose refusals have no code.
-  const absl::Status& status = values.status();
-  if (keys.size() <= 1 || (!absl::IsResourceExhausted(status) && !absl::IsUnknown(status))) {
-    return values;
-  }
+  if (keys.size() <= 1 || !MayBeTooLarge(values.status())) return values;
   Values all;
   for (const std::string& key : keys) {
     TKV_ASSIGN_OR_RETURN(std::optional<std::string> value, snapshot.Get(key));
@@ -55,8 +54,19 @@ absl::StatusOr<std::unique_ptr<RangeHistory>> RangeHistory::Open(Sources sources
                                 " has the backup of another cluster; to copy keys from it, "
                                 "use dump --backup and load");
     }
+    TKV_ASSIGN_OR_RETURN(history->unbroken_,
+                         backup::WithoutBreaks(sources.disk, history->catalog_, range));
   }
   TKV_ASSIGN_OR_RETURN(history->in_cluster_.until, sources.cluster.Now());
+  TKV_ASSIGN_OR_RETURN(history->timeline_, sources.cluster.TimelineAt(history->now()));
+  if (!sources.backup_folder.empty()) {
+    // The backup may remember more than a scheduler that was rebuilt.
+    const Timeline saved =
+        backup::TimelineOf(sources.disk, history->catalog_, history->timeline_.date_ms);
+    for (const ClockPeriod& period : saved.clocks.periods()) {
+      AddClockPeriod(history->timeline_.clocks, period);
+    }
+  }
   return history;
 }
 
@@ -65,7 +75,7 @@ uint64_t RangeHistory::oldest() const {
 }
 
 std::optional<uint64_t> RangeHistory::FindGap(uint64_t after) const {
-  const uint64_t reach = catalog_.ReachFrom(after);
+  const uint64_t reach = unbroken_.ReachFrom(after);
   return reach < horizon() ? std::optional(reach) : std::nullopt;
 }
 
@@ -73,7 +83,8 @@ absl::Status RangeHistory::CheckKnown(uint64_t after, uint64_t until) const {
   const bool is_covered = std::ranges::any_of(catalog_.Spans(), [&](const backup::Span& span) {
     return span.first <= after && span.last >= std::min(until, horizon()) && span.last >= after;
   });
-  if (after >= horizon() || is_covered) return absl::OkStatus();
+  const bool is_whole = unbroken_.ReachFrom(after) >= std::min(until, horizon());
+  if (after >= horizon() || (is_covered && is_whole)) return absl::OkStatus();
   return FailedPrecondition(
       "the changes since ", DateText(after + 1), " are not all known: ", horizon_cause_,
       catalog_.folder.empty() ? "; choose a later --from, or name a continuous backup with --backup"
@@ -81,12 +92,16 @@ absl::Status RangeHistory::CheckKnown(uint64_t after, uint64_t until) const {
 }
 
 absl::Status RangeHistory::ReadChanges(uint64_t after, backup::ChangeVisitor visit) {
-  // Old changes cost the stores a pass over the range, so the backup is used as far as it goes.
-  const uint64_t handover =
-      after >= horizon() ? after : std::clamp(catalog_.ReachFrom(after), horizon(), now());
-  TKV_RETURN_IF_ERROR(
-      backup::ReadSegments(sources_.disk, catalog_, in_cluster_.Between(after, handover), visit));
-  return sources_.cluster.ReadChanges(in_cluster_.Between(handover, now()), visit);
+  return Read(in_cluster_.Between(after, now()), visit);
+}
+
+absl::Status RangeHistory::ReadOtherChanges(uint64_t after, uint64_t until,
+                                            backup::ChangeVisitor visit) {
+  if (!in_cluster_.start.empty()) {
+    TKV_RETURN_IF_ERROR(Read({"", in_cluster_.start, after, until}, visit));
+  }
+  if (in_cluster_.end.empty()) return absl::OkStatus();
+  return Read({in_cluster_.end, "", after, until}, visit);
 }
 
 absl::StatusOr<ValueReader> RangeHistory::ValuesAt(uint64_t timestamp) {
@@ -101,6 +116,18 @@ absl::StatusOr<ValueReader> RangeHistory::ValuesAt(uint64_t timestamp) {
                                   sources_.on_note));
   }
   return ReaderOfRecords(backup::ReadChain(sources_.disk, chain, {.key = in_cluster_.start}));
+}
+
+absl::Status RangeHistory::Read(const backup::Selection& changes, backup::ChangeVisitor visit) {
+  // Old changes cost the stores a pass over the range, so the backup is used as far as it goes.
+  const uint64_t after = changes.after;
+  const uint64_t handover =
+      after >= horizon() ? after
+                         : std::min(std::max(unbroken_.ReachFrom(after), horizon()), changes.until);
+  TKV_RETURN_IF_ERROR(
+      backup::ReadSegments(sources_.disk, catalog_, changes.Between(after, handover), visit));
+  if (handover == changes.until) return absl::OkStatus();
+  return sources_.cluster.ReadChanges(changes.Between(handover, changes.until), visit);
 }
 
 absl::Status RangeHistory::HoldOldest(const backup::Selection& range) {

@@ -41,6 +41,7 @@ class RangeHistory {
   const Sources& sources() const { return sources_; }
   // The history ends at this timestamp.
   uint64_t now() const { return in_cluster_.until; }
+  const Timeline& timeline() const { return timeline_; }
   // The cluster has the changes after this timestamp.
   uint64_t horizon() const { return in_cluster_.after; }
   // Returns the first timestamp whose data is known.
@@ -54,6 +55,9 @@ class RangeHistory {
 
   // Visits all known changes after `after`.
   absl::Status ReadChanges(uint64_t after, backup::ChangeVisitor visit);
+  // Visits the changes of all other keys after `after` and up to `until`.
+  // Errors: kFailedPrecondition if some of them are not known; those of the sources.
+  absl::Status ReadOtherChanges(uint64_t after, uint64_t until, backup::ChangeVisitor visit);
   // REQUIRES: the data of `timestamp` is known. This object must outlive the result.
   absl::StatusOr<ValueReader> ValuesAt(uint64_t timestamp);
 
@@ -61,12 +65,15 @@ class RangeHistory {
   explicit RangeHistory(Sources sources) : sources_(std::move(sources)) {}
 
   absl::Status HoldOldest(const backup::Selection& range);
+  absl::Status Read(const backup::Selection& changes, backup::ChangeVisitor visit);
 
   const Sources sources_;
   backup::Selection in_cluster_;
+  Timeline timeline_;
   std::string horizon_cause_;
   std::unique_ptr<JobHold> hold_;
-  backup::Catalog catalog_;  // empty without a backup
+  backup::Catalog catalog_;   // empty without a backup
+  backup::Catalog unbroken_;  // lacks the segments in which a part of the range lost its history
   std::map<uint64_t, backup::Chain> moments_;
 };
 

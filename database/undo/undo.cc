@@ -1,6 +1,7 @@
 #include "database/undo/undo.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "common/base/limit.h"
@@ -44,7 +45,8 @@ class ItemReader {
     for (uint64_t bytes = 0; next_ && items.size() < count && bytes < kUndoStepBytesMax;) {
       TKV_ASSIGN_OR_RETURN(std::optional<Item> item, ReadKey());
       if (!item) continue;
-      bytes += BytesOf(*item) + (item->wrong ? item->wrong->size() : 0);
+      bytes += BytesOf(*item) + (item->wrong ? item->wrong->size() : 0) +
+               item->commits.size() * sizeof(uint64_t);
       items.push_back(*std::move(item));
     }
     return items;
@@ -58,9 +60,15 @@ class ItemReader {
     while (next_ && next_->key() == item.key) {
       std::optional<std::string> value;
       if (next_->has_value()) value = std::move(*next_->mutable_value());
+      const uint64_t commit = next_->commit_version();
+      if (commit <= request_.until) {
+        item.was_put = item.was_put || value.has_value();
+        const bool counts = !request_.only_deletions || (!value && !is_in_mistake);
+        if (counts && item.commits.size() < kCountedCommitsMax) item.commits.push_back(commit);
+      }
       if (is_in_mistake) {
         if (request_.only_deletions && !item.before) item.before = std::move(value);
-      } else if (next_->commit_version() > request_.until || (request_.only_deletions && value)) {
+      } else if (commit > request_.until || (request_.only_deletions && value)) {
         item.has_later_commit = true;
       } else {
         is_in_mistake = true;
@@ -77,6 +85,35 @@ class ItemReader {
   bool has_begun_ = false;
 };
 
+// SplitCounter counts the transactions of which some changes are reverted, and others are kept. It
+// takes all changes with one commit timestamp for one transaction.
+class SplitCounter {
+ public:
+  void Revert(uint64_t commit) { Add(reverted_, commit); }
+  void Keep(uint64_t commit) { Add(kept_, commit); }
+  // Does the same as Keep(), but needs less memory. REQUIRES: Revert() is not called again.
+  void KeepLast(uint64_t commit) {
+    if (reverted_.contains(commit)) kept_.insert(commit);
+  }
+
+  uint64_t Count() const {
+    return std::ranges::count_if(kept_, [this](uint64_t one) { return reverted_.contains(one); });
+  }
+  absl::Status status() const {
+    return is_full_ ? ResourceExhausted("the period has too many transactions") : absl::OkStatus();
+  }
+
+ private:
+  void Add(std::set<uint64_t>& commits, uint64_t commit) {
+    is_full_ = is_full_ || commits.size() >= kCountedCommitsMax;
+    if (commits.size() < kCountedCommitsMax) commits.insert(commit);
+  }
+
+  std::set<uint64_t> reverted_;
+  std::set<uint64_t> kept_;
+  bool is_full_ = false;
+};
+
 }  // namespace
 
 Fate Item::fate() const {
@@ -89,14 +126,27 @@ Fate Item::fate() const {
 
 absl::StatusOr<Plan> Undo::Preview(ItemVisitor visit) {
   TKV_RETURN_IF_ERROR(history_.CheckKnown(request_.after, request_.until));
-  TKV_RETURN_IF_ERROR(history_.ReadChanges(request_.after, [this](kvextpb::Change& change) {
+  SplitCounter splits;
+  TKV_RETURN_IF_ERROR(history_.ReadChanges(request_.after, [&](kvextpb::Change& change) {
     if (change.commit_version() > request_.until) change.clear_value();  // Only its key matters.
+    if (request_.only_deletions && change.has_value()) splits.Keep(change.commit_version());
     return changes_.Add(change);
   }));
   Plan plan;
   uint64_t bytes = 0;
   TKV_RETURN_IF_ERROR(ForEachItem([&](Item& item) {
+    if (item.before == item.wrong) {
+      ++(!item.wrong && item.was_put ? plan.added_and_deleted : plan.same_after);
+      return absl::OkStatus();
+    }
     ++plan.keys[static_cast<size_t>(item.fate())];
+    for (const uint64_t commit : item.commits) {
+      if (Writes(item)) {
+        splits.Revert(commit);
+      } else if (item.fate() == Fate::kWrittenAgain) {
+        splits.Keep(commit);
+      }
+    }
     if (Writes(item)) {
       ++plan.writes;
       bytes += BytesOf(item);
@@ -105,6 +155,15 @@ absl::StatusOr<Plan> Undo::Preview(ItemVisitor visit) {
     return absl::OkStatus();
   }));
   plan.is_atomic = plan.writes <= 1 || (plan.writes <= kAtomicKeysMax && bytes <= kAtomicBytesMax);
+  if (plan.writes == 0) return plan;
+  // Another range may have lost its history. That must not prevent the undo of this one.
+  plan.split_count_error =
+      history_.ReadOtherChanges(request_.after, request_.until, [&](const kvextpb::Change& change) {
+        splits.KeepLast(change.commit_version());
+        return absl::OkStatus();
+      });
+  plan.split_count_error.Update(splits.status());
+  plan.split_transactions = splits.Count();
   return plan;
 }
 
@@ -113,6 +172,8 @@ absl::Status Undo::Apply(const Plan& plan, Outcome& outcome, ItemVisitor on_left
   std::vector<Item> step;
   uint64_t bytes = 0;
   const auto add = [&](Item& item) {
+    if (item.before == item.wrong) return absl::OkStatus();
+    item.commits = std::vector<uint64_t>();  // A step does not need their memory.
     if (Writes(item)) {
       bytes += BytesOf(item);
       step.push_back(std::move(item));
@@ -154,7 +215,7 @@ absl::Status Undo::ForEachItem(absl::FunctionRef<absl::Status(Item&)> visit) {
       if (!item.before) item.before = TakeValue(old, item.key);
       item.current = TakeValue(current, item.key);
       bytes += BytesOf(item);
-      if (item.before != item.wrong) TKV_RETURN_IF_ERROR(visit(item));
+      TKV_RETURN_IF_ERROR(visit(item));
     }
     count = std::clamp<uint64_t>(kUndoStepBytesMax * items.size() / bytes, 1,
                                  std::min<uint64_t>(4 * count, kUndoStepKeysMax));

@@ -38,6 +38,9 @@ enum class Fate : uint8_t {
 };
 inline constexpr size_t kFates = static_cast<size_t>(Fate::kAsBefore) + 1;
 
+// A plan looks at this many transactions, to find those that it reverts only in part.
+inline constexpr size_t kCountedCommitsMax = 1 << 19;
+
 // An Item is a key that the mistake has changed. A missing value means that it does not exist.
 struct Item {
   std::string key = {};
@@ -45,6 +48,8 @@ struct Item {
   std::optional<std::string> wrong = {};
   std::optional<std::string> current = {};
   bool has_later_commit = false;
+  bool was_put = false;                // during the mistake
+  std::vector<uint64_t> commits = {};  // of the mistake; at most kCountedCommitsMax
 
   Fate fate() const;
 };
@@ -55,6 +60,12 @@ struct Plan {
   std::array<uint64_t, kFates> keys = {};  // by their fates
   uint64_t writes = 0;
   bool is_atomic = true;
+  // These keys are no items, because they have the same value before and after the mistake.
+  uint64_t added_and_deleted = 0;
+  uint64_t same_after = 0;  // all the others
+  // The undo reverts some changes of these transactions, and keeps others.
+  uint64_t split_transactions = 0;
+  absl::Status split_count_error = {};  // If this is not OK, there may be more.
 };
 
 struct Outcome {
@@ -83,6 +94,7 @@ class Undo {
 
  private:
   bool Writes(const Item& item) const;
+  // Also visits the keys that have the same value before and after the mistake.
   absl::Status ForEachItem(absl::FunctionRef<absl::Status(Item&)> visit);
   // Notes the commits since `after` in the sorted `items`. Returns up to which timestamp it did so.
   absl::StatusOr<uint64_t> NoteLaterCommits(std::vector<Item>& items, uint64_t after);

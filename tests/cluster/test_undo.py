@@ -5,7 +5,9 @@ import json
 import os
 import re
 import resource
+import shlex
 import shutil
+import signal
 import threading
 from unittest import mock
 
@@ -79,7 +81,8 @@ class RecentTest(UndoTest):
         right |= {"user/c": "good", "user/d": "bad"}
         self.assertEqual(self.data(), right)
 
-        self.assertEqual(self.undo(*output.split("to undo this undo: ")[1].split())["undone"], 3)
+        command = shlex.split(output.split("to undo this undo: tinykv-ctl ")[1])
+        self.assertIn("undone: 3 keys", self.must(*command, "--yes"))
         self.assertEqual(self.data(), wrong)
         self.undo("--from", first, "--to", last, "--overwrite")
         self.assertEqual(self.data(), self.data("--at", first) | {"z": "bad"})
@@ -94,8 +97,10 @@ class RecentTest(UndoTest):
         # The command stops in the middle, because the keys that it leaves alone fill the pipe.
         running = self.open_ctl("--json", "undo", "user/", "--prefix", "--yes", *words)
         self.wait_until(lambda: self.ctl("get", "user/10999").stdout == "old\n")
-        running.kill()
-        self.assertIn('"is_atomic":false', running.communicate()[0])
+        running.send_signal(signal.SIGINT)
+        output, errors = running.communicate()
+        self.assertIn('"is_atomic":false', output)
+        self.assertIn("the same command continues it", errors)
         self.commit("delete user/00000")
         self.ctl("gc", "run", "--before", "0s")
         outcome = self.undo(*words)
@@ -104,6 +109,26 @@ class RecentTest(UndoTest):
         users = {f"user/{n:05}": "old" for n in range(1, 20_000)}
         self.assertEqual(self.data(), {"a": "1"} | users | later)
         self.assertNotIn("\nundo-", self.must("gc", "show"))
+
+    def test_the_plan_counts_split_transactions_and_vanished_keys(self):
+        self.begin(stores=1)
+        first = self.timestamp()
+        self.commit("put user/whole 1", "put user/whole2 1")
+        self.commit("put user/b 1", "put index/b 1")
+        self.commit("put user/c 1", "put visits/c 1")
+        self.commit("put user/d 1", "put user/e 1")
+        self.commit("put user/gone 1")
+        last = self.commit("delete user/gone")
+        self.commit("put user/e 2")
+        words = ("--from", first, "--to", last, "--dry-run")
+        plan = self.objects("undo", "user/", "--prefix", *words)[-1]
+        self.assertEqual((plan["split_transactions"], plan["added_and_deleted"]), (3, 1))
+        self.assertIn(
+            "\n1 transaction will be reverted only", self.must("undo", "", "--prefix", *words)
+        )
+        self.assertNotIn("only in part", self.must("undo", "", "--prefix", "--overwrite", *words))
+        self.assertIn("--only-deletions brings", self.must("undo", "user/gone", *words))
+        self.assertNotIn("Nothing was changed", self.last.stdout)
 
     def test_unclear_moments_and_ranges_are_refused(self):
         self.begin(stores=1, store_flags=MANUAL_GC)
@@ -253,9 +278,9 @@ class ContinuousTest(UndoTest):
         self.put_users(3)
         self.must("raw", "put", "user/raw", "1")
         self.must("backup", "--to", "monday")
-        data = self.data()
+        data = self.data("--without", "raw-keys")
         self.stores[0].kill()
-        self.assertEqual(self.data("--backup", "monday"), data)
+        self.assertEqual(self.data("--backup", "monday", "--without", "raw-keys"), data)
         part = self.data("--backup", "monday", "--start", "user/00001", "--end", "user/00002")
         self.assertEqual(part, {"user/00001": "old"})
         self.assert_refused("has only the data of", "dump", "--backup", "monday", "--at", "1m")

@@ -31,7 +31,8 @@ from ._functions import FunctionCall, check_function, checked_awaitable
 from ._keys import Data, KeyDict, Pair, Range
 from ._leases import DEFAULT_LEASE_TTL, Candidate
 from ._raw import Raw, RawCursor, Swap
-from ._reads import Moment, PagesOf, Reader, get_newest, time_of, timestamp_at
+from ._moments import Moment, time_of, timestamp_at
+from ._reads import PagesOf, Reader, get_newest
 from ._retries import Retries, conflict_behind
 from ._runner import Body, Runner, poll
 from ._transaction import DEFAULT_LOCK_WAIT, Txn
@@ -484,6 +485,7 @@ class AsyncDatabase:
 
     async def put(self, key: Data, value: Data) -> None:
         """Sets one key in a transaction of its own."""
+
         async def write(txn: AsyncTransaction) -> None:
             txn.put(key, value)
 
@@ -491,6 +493,7 @@ class AsyncDatabase:
 
     async def delete(self, key: Data) -> None:
         """Deletes one key in a transaction of its own."""
+
         async def write(txn: AsyncTransaction) -> None:
             txn.delete(key)
 

@@ -22,7 +22,8 @@ from ._functions import FunctionCall, check_function
 from ._keys import Data, KeyDict, Pair, Range
 from ._leases import DEFAULT_LEASE_TTL, Candidate
 from ._raw import Raw, RawCursor, Swap
-from ._reads import Moment, PagesOf, Reader, get_newest, time_of, timestamp_at
+from ._moments import Moment, time_of, timestamp_at
+from ._reads import PagesOf, Reader, get_newest
 from ._retries import Retries, conflict_behind
 from ._runner import Body, Runner, poll
 from ._runtime import finish

@@ -15,7 +15,8 @@ from ._blocking_api import Database, Snapshot, Transaction, expected, items_of
 from ._claims import Claim
 from ._errors import Error, JobFinishedError, Refusal, RefusedError
 from ._keys import Data, as_bytes, quote
-from ._reads import Reader, time_of
+from ._moments import time_of
+from ._reads import Reader
 from ._runner import Runner, poll
 from ._runtime import LOGICAL_BITS, finish
 from ._timetables import Converted, DueEntries, Entry, Timetable, milliseconds, now_of

@@ -84,6 +84,15 @@ class Scheduler:
             except Failure as failure:
                 await self.pause_after(job, failure)
 
+    async def clock_periods(self, job: Job) -> list[pb.ClockPeriod]:
+        """Returns the periods in which timestamps did not tell the date."""
+        make = partial(pb.GetGCSafePointRequest, wants_clock_history=True)
+        while True:
+            try:
+                return (await self.ask(job, pb.GET_GC_SAFE_POINT, make)).clock_history.periods
+            except Failure as failure:
+                await self.pause_after(job, failure)
+
     async def ask[Request: Message, Response: Message](
         self, job: Job, method: Method[Request, Response], make: Callable[..., Request]
     ) -> Response:

@@ -56,7 +56,7 @@ Answer<schedulerpb::PutClusterConfigResponse> PutClusterConfig(
 }
 
 Answer<schedulerpb::GetGCSafePointResponse> GetGCSafePoint(
-    Leadership& leadership, const schedulerpb::GetGCSafePointRequest&) {
+    Leadership& leadership, const schedulerpb::GetGCSafePointRequest& request) {
   const kvrpcpb::Context context;
   const auto reader = co_await leadership.storage().Reader(context);
   TKV_CO_RETURN_IF_ERROR(reader.status());
@@ -64,6 +64,9 @@ Answer<schedulerpb::GetGCSafePointResponse> GetGCSafePoint(
   TKV_CO_RETURN_IF_ERROR(safe_point.status());
   schedulerpb::GetGCSafePointResponse response;
   response.set_safe_point(*safe_point);
+  if (request.wants_clock_history()) {
+    *response.mutable_clock_history() = leadership.records().clock_history;
+  }
   co_return response;
 }
 

@@ -8,6 +8,7 @@
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "common/storage/timestamp.h"
+#include "stage3-multiraft/scheduler/service/clock_record.h"
 
 namespace tinykv::scheduler {
 namespace {
@@ -107,6 +108,15 @@ asio::awaitable<absl::Status> Leadership::ReserveTimestamps() {
   if (!bound) co_return absl::OkStatus();
   WriteSet writes;
   SaveNumber(kTimestampBoundKey, static_cast<uint64_t>(*bound), writes);
+  const Reservation reservation = {.date_ms = timestamps().DateMillis(),
+                                   .timestamp_ms = static_cast<int64_t>(timestamps().NowMillis()),
+                                   .old_bound_ms = timestamp_bound_ms_,
+                                   .new_bound_ms = *bound,
+                                   .is_first = timestamp_bound_ms_ == records_.timestamp_bound_ms};
+  if (NoteReservation(records_.clock_history, reservation)) {
+    writes.Put(ColumnFamily::kDefault, kClockHistoryKey,
+               records_.clock_history.SerializeAsString());
+  }
   absl::Status status = co_await Save(std::move(writes));
   if (status.ok() && !is_over_) environment_.timestamps.Extend(*bound);
   if (status.ok()) timestamp_bound_ms_ = *bound;

@@ -64,6 +64,10 @@ absl::StatusOr<Records> LoadRecords(StorageReader& reader) {
   TKV_ASSIGN_OR_RETURN(records.holds, LoadHolds(reader));
   TKV_ASSIGN_OR_RETURN(const uint64_t timestamp_bound, LoadNumber(reader, kTimestampBoundKey));
   records.timestamp_bound_ms = static_cast<int64_t>(timestamp_bound);
+  TKV_ASSIGN_OR_RETURN(const auto clocks, reader.Get(kRecordFamily, kClockHistoryKey));
+  if (clocks && !records.clock_history.ParseFromString(*clocks)) {
+    return DamagedRecord(kClockHistoryKey);
+  }
   TKV_ASSIGN_OR_RETURN(const auto roster, reader.Get(kRecordFamily, kRosterKey));
   records.roster = roster.value_or("");
   TKV_RETURN_IF_ERROR(LoadNamedHolds(reader, records));

@@ -15,6 +15,7 @@
 #include "common/env/transport.h"
 #include "common/storage/storage.h"
 #include "proto/metapb.pb.h"
+#include "proto/schedulerpb.pb.h"
 
 namespace tinykv::scheduler {
 
@@ -22,6 +23,7 @@ inline constexpr char kLeaderTermKey[] = "leader_term";
 inline constexpr char kFirstStoreKey[] = "first_store";
 inline constexpr char kReplicasKey[] = "replicas";
 inline constexpr char kTimestampBoundKey[] = "timestamp_bound_ms";
+inline constexpr char kClockHistoryKey[] = "clock_history";
 inline constexpr char kIdBoundKey[] = "id_bound";
 inline constexpr char kSafePointKey[] = "safe_point";
 inline constexpr char kHoldsKey[] = "safe_point_holds";
@@ -46,6 +48,7 @@ struct Records {
   uint64_t id_bound = 0;           // see IdRange
   uint64_t safe_point = 0;         // see UpdateGCSafePoint
   Holds holds = {};
+  schedulerpb::ClockHistory clock_history = {};  // see clock_record.h
   std::string roster = {};  // see SchedulerHooks
   // Stores that do not support this level cannot register. SchedulerHooks sets it from `roster`.
   uint32_t format_level = 0;

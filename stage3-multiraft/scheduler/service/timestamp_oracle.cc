@@ -5,14 +5,9 @@
 
 #include "common/base/check.h"
 #include "common/base/status.h"
+#include "common/storage/clock_history.h"
 
 namespace tinykv::scheduler {
-namespace {
-
-// Each new leader begins some seconds ahead of the date. A larger lead comes from a wrong clock.
-constexpr int64_t kUsualLeadMaxMs = 10'000;
-
-}  // namespace
 
 void TimestampOracle::Begin(raft::Term term, int64_t saved_ms) {
   MutexLock lock(mutex_);
@@ -92,7 +87,7 @@ int64_t TimestampOracle::SteadyMillis() const {
 int64_t TimestampOracle::ContinuedMillis() const {
   const int64_t passed_ms = (clock_.Now() - latest_at_) / std::chrono::milliseconds(1);
   // Run slow, so that the date catches up. If that takes long, times to live must stay right.
-  return latest_ms_ + passed_ms - passed_ms / (is_far_ahead_ ? 100 : 2);
+  return latest_ms_ + passed_ms - passed_ms / (is_far_ahead_ ? kFarLeadSlowness : 2);
 }
 
 }  // namespace tinykv::scheduler

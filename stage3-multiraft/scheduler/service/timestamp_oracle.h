@@ -48,6 +48,8 @@ class TimestampOracle {
   // Returns the time that timestamps have reached, in milliseconds since 1970. No timestamp that
   // any leader has given out has a later one. REQUIRES: a term has begun.
   uint64_t NowMillis();
+  // Returns the date, which timestamps may be ahead of.
+  int64_t DateMillis() const { return date_.NowMillis(); }
 
   // Returns how many timestamps Take() has taken in all terms.
   uint64_t taken();
