@@ -185,7 +185,7 @@ def needed_code(texts: Mapping[str, str], commands: list[Command]) -> set[str]:
         paths = [path for _, path in cpp_text.includes(texts.get(name, ""))]
         return [*paths, *(f"engine-track/{path}" for path in paths)]
 
-    building = [one for one in commands if one.target or one.name == "lsm_layer"]
+    building = [one for one in commands if one.target or one.name in ("lsm_layer", "add_library")]
     named = [path for one in building for path in one.files()]
     code = closure(
         [*named, *(name for name in texts if name.startswith("engine-track/"))], included

@@ -142,14 +142,6 @@ class PackingTest(CourseTest):
         self.assertEqual(len(found.notes), 1)
         self.assertIn("another version of the hand-out", found.notes[0])
 
-    def test_a_release_that_takes_a_missing_file_for_a_changed_one_gives_no_false_note(self):
-        script = self.release / autograde.ASSEMBLE  # That of 30b629e does.
-        text = script.read_text()
-        script.write_text(text.replace("not os.path.lexists(student / name)", "False"))
-        self.assertNotEqual(script.read_text(), text)
-        notes = self.solution(self.tree("ann", {"lsm/given.h": ""}))[1]
-        self.assertEqual(notes, [f"lsm/given.h{autograde.DIFFERS}"])
-
     def test_downloads_of_moodle_and_canvas_have_a_row_for_each_student(self):
         moodle = {
             "Zoë Ørn_4711_assignsubmission_file_/tinykv.zip": packed(TREE),

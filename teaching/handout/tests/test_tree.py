@@ -48,7 +48,7 @@ REFERENCE = {
     "docs/book/index.md": "# The book\n",
     "graders/stage1/points.toml": PART.format("1"),
     "teaching/handout/files/README.md": "# For you: [the book](docs/book/index.md)\n",
-    "teaching/handout/files/classroom.yml": "repository: OWNER/REPOSITORY\nref: '" + "0" * 40 + "'\n",
+    "teaching/handout/files/classroom.yml": f"repository: OWNER/REPOSITORY\nref: '{'0' * 40}'\n",
     "teaching/handout/files/switched_holes.h": "#pragma once\n",
     "teaching/handout/files/open.toml": "class = []\n",
     "teaching/handout/files/open.md": "\n## Whole classes\n",
@@ -209,18 +209,18 @@ class HandoutTest(ScratchTest):
         library = "tinykv_library(one SOURCES twice.cc DEPENDS shared)\n"
         kept = {
             "stage1-standalone/twice_test.cc": '#include "lsm/both_test_util.h"\n',
-            **dict.fromkeys(("lsm/both_test_util.h", "lsm/for_students.h", "graders/shared.cc"), ""),
+            **{"lsm/both_test_util.h": "", "lsm/for_students.h": "", "graders/shared.cc": ""},
         }
         includes = ("lsm/both_test_util.h", "lsm/db_test_util.h", "lsm/for_students.h")
         gone = {
             "lsm/db_test.cc": "".join(f'#include "{name}"\n' for name in includes),
             "graders/toy.cc": '#include "graders/toy.h"\n',
             **dict.fromkeys(("lsm/db_test_util.h", "graders/toy.h"), ""),
-            "stage1-standalone/extras/more_test.cc": "",
+            "stage1-standalone/extras/x_test.cc": "",
         }
         shared = "tinykv_library(shared SOURCES shared.cc)\n"
         lists = {
-            "stage1-standalone": f"{library}tinykv_test(a SOURCES extras/more_test.cc twice_test.cc)",
+            "stage1-standalone": f"{library}tinykv_test(a SOURCES extras/x_test.cc twice_test.cc)",
             "lsm": "# It needs a toy.\ntinykv_test(b SOURCES db_test.cc DEPENDS toy shared)",
             "graders": f"{shared}tinykv_library(toy SOURCES toy.cc)",
         }
@@ -283,7 +283,8 @@ class ThisCourseTest(ScratchTest):
 
     def test_no_source_includes_a_file_that_its_hand_out_lacks(self) -> None:
         reference = tree.read_reference(here())
-        for one in (one for courses in check.LEVELS.values() for one in courses):
+        early_track = course.Course(tracks=("engine",), own_engine=True, through="1")
+        for one in [*(one for courses in check.LEVELS.values() for one in courses), early_track]:
             texts = tree.texts_of(tree.plain_tree(reference, "", one))
             lacking = reference.keys() - {name.removeprefix(tree.TRACK) for name in texts}
             found = [
@@ -299,8 +300,9 @@ class ThisCourseTest(ScratchTest):
     def assert_cmake_finds_its_files(self, texts: dict[str, str]) -> None:
         paths = {*texts, *(name.removeprefix(tree.TRACK) for name in texts)}
         for one in trim.commands_of(texts):
-            if one.target and one.name != "tinykv_sync_points":
-                self.assertLessEqual(one.sources().keys(), paths, one.target)
+            if one.target or one.name == "add_library":  # A path that begins with / had a variable.
+                named = {path for path in one.sources() if not path.startswith("/")}
+                self.assertEqual(named - paths, set(), one.words[0])
             if one.name == "add_subdirectory" and one.folder and one.words[0] != "variable":
                 cmake = trim.joined(one.folder, f"{one.words[0]}/{trim.CMAKE}")
                 self.assertTrue(cmake in texts or "track-engine" in cmake, cmake)
