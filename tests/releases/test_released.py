@@ -11,6 +11,7 @@ from collections import OrderedDict
 from functools import cache
 from pathlib import Path
 
+from teaching.grade_class.tests.stand_in import SIGNING, write
 from tinykv import install
 from tests.clients import own_client
 from tests.tools.helpers import ScratchTest
@@ -282,6 +283,7 @@ class ReleasedCourseTest(ReleaseTest):
         folder = self.root / "course"
         old = gradebook(folder / "marks/grades.csv")
         self.assertEqual([row["points"] for row in old], ["25", "10", ""])
+        write(folder / "release", SIGNING)  # The recorded grader is a stand-in that cannot sign.
         grade_class(here().root, folder)
         self.assertEqual(gradebook(folder / "marks/grades.csv"), old)
 

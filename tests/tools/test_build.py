@@ -59,15 +59,11 @@ class BuildTest(ScratchTest):
         self.assertEqual([call.split()[0] for call in calls], ["--build"])
         self.assertIn("up to date", text)
 
-    def test_a_conda_environment_is_kept_out_of_a_new_build_and_of_an_old_one(self) -> None:
-        self.build()
+    def test_a_conda_environment_is_kept_out_of_a_build(self) -> None:
         self.file("conda/conda-meta/history")
         self.file("conda/bin/cmake", "#!/bin/sh\nexit 1\n").chmod(0o755)
         conda = self.root / "conda"
         os.environ["PATH"] = f"{conda}/bin:{os.environ['PATH']}"
-        self.assertEqual(len(self.build()[1]), 1)
-        with (self.root / "build/release/CMakeCache.txt").open("a") as cache:
-            cache.write(f"absl_DIR:PATH={conda}/lib/cmake/absl\n")
         flags = f"--fresh --preset release -DCMAKE_IGNORE_PREFIX_PATH={conda}"
         self.assertEqual(self.build()[1][0], flags)
         self.file("broken")

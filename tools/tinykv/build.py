@@ -65,9 +65,6 @@ NEEDS_CCACHE_IN_PATH = re.compile(r"[&'*?^`]")
 # With ccache, the compiler knows the sources by their paths from build/PRESET.
 FROM_BUILD_FOLDER = re.compile(r"(?<![\w./-])\.\./\.\./(?=\w)")
 
-# CMakeCache.txt has such a line for each program and library.
-FOUND_PATH = re.compile(r"^[^=\n]+:(?:FILE)?PATH=(/.*)$", re.MULTILINE)
-
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv build with the flags in `words`."""
@@ -270,12 +267,7 @@ def is_configured(workspace: Workspace, preset: str) -> bool:
         return False
     if done.stat().st_mtime < (workspace.root / "CMakePresets.json").stat().st_mtime:
         return False
-    text = cache.read_text()
-    # Version 1.0.0 used any conda environment in PATH, and CMake remembers what it has found.
-    if "CMAKE_IGNORE_PREFIX_PATH" not in text and (unwanted := prefixes.unwanted()):
-        if any(prefixes.is_in(path, unwanted) for path in FOUND_PATH.findall(text)):
-            return False
-    return f"CMAKE_HOME_DIRECTORY:INTERNAL={workspace.root}\n" in text
+    return f"CMAKE_HOME_DIRECTORY:INTERNAL={workspace.root}\n" in cache.read_text()
 
 
 def stamp(workspace: Workspace, preset: str) -> Path:
