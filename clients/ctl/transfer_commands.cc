@@ -192,9 +192,7 @@ absl::Status DumpToFile(const std::string& path, const Arguments& arguments, Dum
   };
   TKV_RETURN_IF_ERROR(AppendDump(draft, write));
   // An empty cluster may have replaced a lost one, and the old dump may be all that is left.
-  const bool is_of_all =
-      arguments.start.empty() && arguments.end.empty() && !arguments.column_family_name;
-  if (is_of_all && sums.records == 0 && old.st_size > 0) {
+  if (sums.records == 0 && old.st_size > 0) {
     return FailedPrecondition("there are no keys to dump, and ", path,
                               " is not empty; to replace it with an empty dump, delete it first");
   }
@@ -238,6 +236,12 @@ ExitCode RunLoad(Session& session, const Arguments& arguments) {
   Sums sums;
   const absl::Status status =
       Load(session, arguments, arguments.file == "-" ? *session.in : file, &sums);
+  if (status.ok() && sums.records == 0 && arguments.file == "-") {
+    return session.Fail(
+        InvalidArgument(
+            "standard input has no records; the command that writes it may have failed"),
+        SumsJson(sums));
+  }
   sums.seconds = SecondsSince(start, session.clock);
   if (!status.ok()) {
     const std::string rest =

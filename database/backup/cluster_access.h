@@ -34,7 +34,7 @@ class ClusterAccess {
   virtual absl::StatusOr<bool> Keep(uint64_t timestamp) = 0;
 
   // Errors: kFailedPrecondition if a range has lost the data of `timestamp` in a break.
-  // Read() would fail when it gets there.
+  // Read() would fail when it gets there. kOutOfRange if the cluster began after `timestamp`.
   virtual absl::Status CheckHistory(uint64_t /*timestamp*/) { return absl::OkStatus(); }
 
   // Ends all change streams. Errors: kUnimplemented if the cluster cannot do so.

@@ -255,7 +255,12 @@ class Follower {
     if (!absl::IsFailedPrecondition(added) && !absl::IsUnknown(added)) return added;
     TKV_ASSIGN_OR_RETURN(const auto horizon, cluster_->HorizonOf("", ""));
     const bool is_new = horizon.timestamp > std::max(position_.load(), breaks.last_deletion);
-    return is_new ? absl::AbortedError(horizon.cause) : added;
+    if (is_new) return absl::AbortedError(horizon.cause);
+    if (breaks.deleted.empty()) return added;
+    // A long list of deletions is shortened by joining ranges. A store may have joined others than
+    // the scheduler, and then refuses more keys. Their data at the last deletion is still readable.
+    breaks.deleted = {Selection()};
+    return AddSegment(breaks);
   }
 
   // Makes sure that the cluster has the history of this folder, and that no other has its name.

@@ -204,6 +204,16 @@ absl::Status RemoteCluster::CheckHistory(uint64_t timestamp) {
   const auto listed = AskHistory("/rangepb.History/ListDeletions");
   if (absl::IsUnimplemented(listed.status())) return absl::OkStatus();
   TKV_RETURN_IF_ERROR(listed.status());
+  // A replacement may have the id of a lost cluster, and would find no keys at its timestamps. The
+  // first jump of the timestamps is from 0 to the moment at which a cluster began.
+  TKV_ASSIGN_OR_RETURN(const Timeline timeline, ReadTimeline(options_, *options_.clock, timestamp));
+  const auto& jumps = timeline.clocks.jumps();
+  if (has_transactions() && !jumps.empty() && jumps[0].from_ms() == 0 &&
+      std::cmp_less(timestamp >> kLogicalBits, jumps[0].to_ms())) {
+    return absl::OutOfRangeError(
+        Concat("the backup is of ", DateText(timestamp),
+               ", when this cluster did not exist yet; choose a new folder, or a later time"));
+  }
   return ranges::CheckUnbroken(listed->all(), ranges::RangeOf("", ""), timestamp);
 }
 

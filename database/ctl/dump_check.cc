@@ -6,6 +6,7 @@
 #include "common/base/status.h"
 #include "common/storage/raw_records.h"
 #include "database/backup/remote_cluster.h"
+#include "database/ctl/operator_commands.h"
 
 namespace tinykv::ctl {
 namespace {
@@ -69,6 +70,8 @@ absl::Status CheckDumpIsComplete(const Arguments& arguments, const KeySpan& rang
 absl::Status CheckDumpOfCluster(Session& session, const Arguments& arguments,
                                 const KeySpan& range) {
   TKV_ASSIGN_OR_RETURN(const bool has_transactions, session.HasTransactions());
+  // Without transactions, a dump must also work while the scheduler is down.
+  if (has_transactions) TKV_RETURN_IF_ERROR(CheckNoUnfinishedRestore(session));
   ClientOptions options = session.options;
   options.clock = &session.clock;
   return CheckDumpIsComplete(arguments, range, has_transactions,

@@ -4,8 +4,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "clients/ctl/cluster_time.h"
 #include "clients/ctl/table.h"
-#include "clients/ctl/time_text.h"
 #include "common/client/txn/blocking.h"
 #include "common/storage/timestamp.h"
 #include "database/backup/continuous_commands.h"
@@ -47,6 +47,10 @@ std::optional<ranges::BackupMark> AsFailureMark(const rangepb::Barrier& hold) {
   return ranges::AsBackupMark(hold.name(), hold.timestamp(), ranges::kFailureSuffix);
 }
 
+bool IsMarkOfJob(const rangepb::Barrier& hold) {
+  return hold.name().starts_with(JobHold::kNamePrefix) && hold.timestamp() >= ranges::kMarkOffset;
+}
+
 absl::Status CheckHasVersions(Session& session) {
   TKV_ASSIGN_OR_RETURN(const bool has_versions, session.HasTransactions());
   if (has_versions) return absl::OkStatus();
@@ -67,7 +71,8 @@ absl::Status PrintHolds(Session& session) {
       backups += Concat("the backup ", name, " has reached ", DateText(mark->reached), '\n');
       continue;
     }
-    if (AsFailureMark(hold)) continue;  // It keeps no versions, and the doctor reports it.
+    if (IsMarkOfJob(hold)) continue;  // It keeps no versions, and the doctor reports problems.
+    if (hold.name() == ranges::kRestoreMark) continue;  // The same is true of this one.
     const bool blocks = hold.timestamp() <= safe_point;
     TableRow& row = rows.emplace_back(TableRow{
         session.Text(hold.name()), DateText(hold.timestamp()), blocks ? "yes" : "no", "never"});
@@ -120,7 +125,8 @@ ExitCode ChangeAtMoment(Session& session, const Arguments& arguments,
     TKV_ASSIGN_OR_RETURN(const blocking::Snapshot present, blocking::Read(*database));
     uint64_t timestamp = present.timestamp();
     if (!arguments.moment.empty()) {
-      TKV_ASSIGN_OR_RETURN(timestamp, ParseMoment(arguments.moment, timestamp));
+      TKV_ASSIGN_OR_RETURN(timestamp,
+                           ReadMoment(session.options, session.clock, arguments.moment, timestamp));
     }
     TKV_RETURN_IF_ERROR(change(*database, timestamp));
     return PrintHolds(session);
@@ -153,15 +159,25 @@ ExitCode RunGcHold(Session& session, const Arguments& arguments) {
 }
 
 ExitCode RunGcRelease(Session& session, const Arguments& arguments) {
+  if (arguments.key == ranges::kRestoreMark) {  // Clusters without versions have this hold, too.
+    const absl::Status status = ChangeHold(session, "DeleteGCBarrier", arguments, 0).status();
+    if (!status.ok()) return session.Fail(status);
+    session.json ? session.PrintJson({{"ok", true}}) : void(session.out << "ok\n");
+    return ExitCode::kOk;
+  }
   return ChangeAtMoment(session, arguments, [&](Database&, uint64_t) -> absl::Status {
     TKV_ASSIGN_OR_RETURN(const auto deleted, ChangeHold(session, "DeleteGCBarrier", arguments, 0));
-    if (arguments.key.starts_with(JobHold::kNamePrefix)) {  // A continuous backup also has a mark.
+    bool has_ended = deleted.has_barrier();
+    TKV_ASSIGN_OR_RETURN(const auto state, ReadHolds(session));
+    for (const rangepb::Barrier& hold : state.barriers()) {  // A continuous backup also has marks.
+      const std::string owner = hold.name().substr(0, hold.name().rfind('/'));
+      if (!IsMarkOfJob(hold) || owner != arguments.key) continue;
       Arguments mark = arguments;
-      mark.key = ranges::MarkNameOf(arguments.key);
-      TKV_ASSIGN_OR_RETURN(const auto unmarked, ChangeHold(session, "DeleteGCBarrier", mark, 0));
-      if (unmarked.has_barrier()) return absl::OkStatus();
+      mark.key = hold.name();
+      TKV_RETURN_IF_ERROR(ChangeHold(session, "DeleteGCBarrier", mark, 0).status());
+      has_ended = true;
     }
-    if (deleted.has_barrier()) return absl::OkStatus();
+    if (has_ended) return absl::OkStatus();
     return NotFound("there is no hold ", Quote(arguments.key), "; gc show lists all");
   });
 }
@@ -172,6 +188,22 @@ ExitCode RunGcRun(Session& session, const Arguments& arguments) {
     TKV_RETURN_IF_ERROR(WaitFor(InlineExecutor(), database.CollectGarbage(timestamp)));
     return session.json ? absl::OkStatus() : NoteBlocker(session, timestamp);
   });
+}
+
+absl::StatusOr<bool> HasUnfinishedRestore(const Session& session) {
+  const auto state = ReadHolds(session);
+  if (absl::IsUnimplemented(state.status())) return false;  // The scheduler has no named holds.
+  TKV_RETURN_IF_ERROR(state.status());
+  return std::ranges::contains(state->barriers(), ranges::kRestoreMark, &rangepb::Barrier::name);
+}
+
+absl::Status CheckNoUnfinishedRestore(const Session& session) {
+  TKV_ASSIGN_OR_RETURN(const bool is_unfinished, HasUnfinishedRestore(session));
+  if (!is_unfinished) return absl::OkStatus();
+  return FailedPrecondition(
+      "a restore is unfinished, so the cluster lacks keys; finish it with restore --resume, or "
+      "accept this with gc release ",
+      ranges::kRestoreMark);
 }
 
 std::string DescribeBlockingHold(const Session& session) {
@@ -212,15 +244,40 @@ absl::StatusOr<std::map<std::string, std::string>> DescribeLateBackups(const Ses
     const std::string name = session.Text(mark->backup);
     if (lag > kBackupLagMax) {
       late[name] = Concat("the continuous backup ", name, " has nothing after ",
-                          MomentText(mark->reached, now));
+                          MomentText(mark->reached, {.now = now}));
     } else if (const auto full = last_fulls.find(mark->backup); full != last_fulls.end()) {
       late[name] = Concat("the continuous backup ", name,
                           " has the newest changes, but its full backups keep failing; the last "
                           "one is of ",
-                          MomentText(full->second, now));
+                          MomentText(full->second, {.now = now}));
     }
   }
   return late;
+}
+
+absl::StatusOr<std::map<std::string, std::string>> DescribeFaultyBackups(const Session& session) {
+  std::map<std::string, std::string> remedies;
+  const auto state = ReadHolds(session);
+  if (absl::IsUnimplemented(state.status())) return remedies;  // The scheduler has no named holds.
+  TKV_RETURN_IF_ERROR(state.status());
+  for (const rangepb::Barrier& hold : state->barriers()) {
+    const auto with = [&](std::string_view suffix) {
+      return ranges::AsBackupMark(hold.name(), hold.timestamp(), suffix);
+    };
+    if (const auto mark = with(ranges::kCorruptionSuffix)) {
+      remedies[Concat("the continuous backup ", session.Text(mark->backup),
+                      " has a corrupted or missing file of ", DateText(mark->reached))] =
+          "check its disk. verify-backup names the file; copy it back from a copy, or wait until "
+          "it is too old. The backup makes a new full backup by itself if it needs one";
+    }
+    if (const auto mark = with(ranges::kRawKeysSuffix)) {
+      remedies[Concat("the continuous backup ", session.Text(mark->backup),
+                      " lacks the changes of the cluster's raw keys")] =
+          "if that is acceptable, start backup --follow with --without raw-changes; otherwise, "
+          "write these keys in transactions";
+    }
+  }
+  return remedies;
 }
 
 }  // namespace tinykv::ctl

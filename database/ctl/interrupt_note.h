@@ -18,7 +18,7 @@ namespace tinykv::ctl {
 class InterruptNote {
  public:
   explicit InterruptNote(std::string_view text) : text_(Concat("\ntinykv-ctl: ", text, '\n')) {
-    current_ = &text_;
+    current = &text_;
     struct sigaction action = {};
     action.sa_handler = &PrintAndEnd;
     for (size_t i = 0; i < kSignals.size(); ++i) {
@@ -28,7 +28,7 @@ class InterruptNote {
   }
   ~InterruptNote() {
     for (size_t i = 0; i < kSignals.size(); ++i) sigaction(kSignals[i], &before_[i], nullptr);
-    current_ = nullptr;
+    current = nullptr;
   }
 
   InterruptNote(const InterruptNote&) = delete;
@@ -38,7 +38,7 @@ class InterruptNote {
   static constexpr std::array kSignals = {SIGINT, SIGTERM};
 
   static void PrintAndEnd(int number) {
-    if (const std::string* text = current_) {
+    if (const std::string* text = current) {
       // The program ends now, so nothing can be done about an error.
       [[maybe_unused]] const ssize_t written = write(STDERR_FILENO, text->data(), text->size());
     }
@@ -46,7 +46,7 @@ class InterruptNote {
     raise(number);
   }
 
-  static inline std::atomic<const std::string*> current_ = nullptr;
+  static inline std::atomic<const std::string*> current = nullptr;
   const std::string text_;
   std::array<struct sigaction, kSignals.size()> before_ = {};
 };

@@ -166,6 +166,25 @@ class BackupTest(BackupSteps):
         self.run_manual("Restoring", block=1)
         self.assertTrue(self.must("dump") == before)
 
+    def test_the_replacement_of_a_lost_cluster_continues_and_replaces_no_copy(self):
+        self.begin(stores=1, flags=("--cluster.id", 7))
+        self.must("load", "-", typed=random_pairs(400, 100_000))
+        self.must("put", "order/1", "pen")
+        of_orders = ("dump", "orders.tsv", "--start", "order/", "--prefix")
+        self.must(*of_orders)
+        (self.root / "ctl.sync").write_text("500")
+        slow = ["env", f"LD_PRELOAD={self.root}/faults.so", f"FAULTS={self.root}/ctl"]
+        words = self.ctl.command("backup", "--to", "part")
+        with subprocess.Popen([*slow, *words], cwd=self.root) as backup:
+            self.wait_until((self.root / "part/000002.write.sst").exists)
+            backup.kill()
+        self.replace_cluster(1)
+        self.assert_refused("when this cluster did not exist yet", "backup", "--to", "part")
+        self.assert_refused("is unfinished", "restore", "part")
+        self.assert_refused("there are no keys to dump", *of_orders)
+        self.assertEqual((self.root / "orders.tsv").read_text(), "order/1\tpen\n")
+        self.assert_refused("has no records", "load", "-")
+
     def test_the_doctor_reports_a_restore_until_it_is_finished(self):
         self.begin(stores=1)
         self.must("backup", "--to", "b")
@@ -178,6 +197,8 @@ class BackupTest(BackupSteps):
         self.stores[0].fault("sync", 0)
         self.wait_for_text("gc release unfinished-restore", "doctor")
         self.assertEqual(self.last.returncode, 1)
+        self.assert_refused("a restore is unfinished", "dump", "all.tsv")
+        self.assert_refused("a restore is unfinished", "backup", "--to", "second")
         self.insist("restore", "b", "--resume")
         self.assertNotIn("restore", self.ctl("doctor").stdout)
         self.assertEqual(self.must("dump"), "a\t1\n")
