@@ -101,6 +101,7 @@ tinykv_test(database_hooks_test
     check_in/orphans_test.cc
     check_in/record_file_test.cc
     check_in/roster_test.cc
+    check_in/store_check_test.cc
     health/agreed_clock_test.cc
     health/diagnosis_test.cc
     health/facts_test.cc
@@ -124,7 +125,8 @@ tinykv_library(database_locks
   DEPENDS common_txn database_deadlocks tikv_txn
   SPEED hot)
 tinykv_test(database_locks_test
-  SOURCES txn/locks/handovers_test.cc txn/locks/lock_keys_test.cc txn/locks/lock_outcomes_test.cc
+  SOURCES txn/locks/confirmation_test.cc
+    txn/locks/handovers_test.cc txn/locks/lock_keys_test.cc txn/locks/lock_outcomes_test.cc
     txn/locks/lock_waits_test.cc txn/locks/own_protocol_test.cc txn/locks/tikv_reads_test.cc txn/locks/tikv_writes_test.cc
   DEPENDS database_locks stage4_verified model_storage sim
   LABELS stage4)
@@ -200,6 +202,7 @@ tinykv_library(ctl_backup
     backup/chain.cc
     backup/change_sorter.cc
     backup/chunk.cc
+    backup/clock_file.cc
     backup/cluster_history.cc
     backup/follow.cc
     backup/full_backups.cc
@@ -210,7 +213,9 @@ tinykv_library(ctl_backup
     backup/remote_cluster.cc
     backup/replay.cc
     backup/restore.cc
+    backup/scrubber.cc
     backup/segment_file.cc
+    backup/witnesses.cc
     backup/write_backup.cc
   DEPENDS care_proto cluster_caller ctl_files database_holds lsm_format stage3_raw)
 tinykv_test(ctl_backup_test
@@ -227,6 +232,7 @@ tinykv_library(ctl_operator
     backup/continuous_commands.cc
     ctl/compact_command.cc
     ctl/completion.cc
+    ctl/dump_check.cc
     ctl/dump_sums.cc
     ctl/gc_commands.cc
     ctl/lock_waits.cc
@@ -238,7 +244,9 @@ tinykv_library(ctl_operator
     recovery/directory_commands.cc
     recovery/recover_commands.cc
     recovery/stopped_store.cc
+    undo/burst_report.cc
     undo/command.cc
+    undo/watch_backup.cc
   DEPENDS cluster_caller ctl_backup ctl_cluster ctl_sorted_load ctl_undo database_recovery stage3_raw
   SPEED cold)
 tinykv_test(ctl_operator_test

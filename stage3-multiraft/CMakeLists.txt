@@ -60,6 +60,7 @@ tinykv_test(stage3_scheduler_test
 # stage3_scheduler_service answers the requests of clients and stores. It keeps its records in a Raft group.
 tinykv_library(stage3_scheduler_service
   SOURCES
+    scheduler/service/clock_record.cc
     scheduler/service/cluster_calls.cc
     scheduler/service/etcd_calls.cc
     scheduler/service/leadership.cc
@@ -71,7 +72,7 @@ tinykv_library(stage3_scheduler_service
     scheduler/service/timestamp_oracle.cc
   DEPENDS stage3_scheduler stage2_raftstore)
 tinykv_test(stage3_scheduler_service_test
-  SOURCES scheduler/service/calls_test.cc scheduler/service/leadership_test.cc
+  SOURCES scheduler/service/calls_test.cc scheduler/service/clock_record_test.cc scheduler/service/leadership_test.cc
   DEPENDS stage3_scheduler_service stage1_storage sim
   LABELS stage3)
 

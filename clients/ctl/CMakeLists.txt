@@ -21,7 +21,8 @@ tinykv_library(common_ctl
   SPEED cold)
 
 tinykv_library(ctl_files
-  SOURCES load/json_pairs.cc load/pair_file.cc load/table_pairs.cc load/text_file.cc progress_bar.cc transfer_commands.cc
+  SOURCES cluster_time.cc
+          load/json_pairs.cc load/pair_file.cc load/table_pairs.cc load/text_file.cc progress_bar.cc transfer_commands.cc
           txn_keys.cc
   DEPENDS common_ctl common_txn Iconv::Iconv)
 

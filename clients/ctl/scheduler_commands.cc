@@ -9,10 +9,10 @@
 #include <nlohmann/json.hpp>
 
 #include "clients/ctl/ask_scheduler.h"
+#include "clients/ctl/cluster_time.h"
 #include "clients/ctl/cluster_view.h"
 #include "clients/ctl/commands.h"
 #include "clients/ctl/table.h"
-#include "clients/ctl/cluster_time.h"
 #include "common/client/cluster_status.h"
 #include "common/storage/timestamp.h"
 

@@ -44,6 +44,16 @@ TEST(ServerConfig, ChecksAddressesAndPaths) {
   EXPECT_TRUE(config.Find("cluster.scheduler")->set("127.0.0.1:1,[::1]:2").ok());
 }
 
+TEST(ServerConfig, RefusesAUrlInPlaceOfAPath) {
+  ServerConfig server;
+  for (const char* path : {"data", "/mnt/a://b", "./s3://bucket", "c:/data"}) {
+    server.data = path;
+    EXPECT_EQ(CheckServerConfig(server), absl::OkStatus());
+  }
+  server.data = "s3://bucket/data";
+  EXPECT_TRUE(absl::IsInvalidArgument(CheckServerConfig(server)));
+}
+
 TEST(ServerConfig, TakesOtherSpellingsButChangesNoValidText) {
   ServerConfig server;
   Config config;

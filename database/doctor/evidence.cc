@@ -31,8 +31,8 @@ ClientOptions ShareOfTime(const Session& session, int percent, Addresses address
 
 absl::StatusOr<carepb::HealthReport> AskForHealth(const Session& session,
                                                   const std::string& address, int percent) {
-  return control::CareClient(ShareOfTime(session, percent))
-      .Ask(address, &control::CareClient::Stub::GetHealth, carepb::HealthRequest());
+  return control::ControlClient(ShareOfTime(session, percent))
+      .Ask(address, &control::ControlClient::Stub::GetHealth, carepb::HealthRequest());
 }
 
 // Returns the addresses of the living members of the scheduler, that of the leader first.
@@ -63,7 +63,7 @@ void GatherHealth(const Session& session, const ClusterStatus& servers, bool are
     if (++asked <= kWitnesses || !known.contains(server)) {
       const auto report = AskForHealth(session, one.address, 30);
       if (report.ok()) control::AddReport(*report, known);
-      // An older server has no more to tell.
+      // A student's server has no more to tell.
       if (!known.contains(server) && !absl::IsUnimplemented(report.status()))
         evidence.later_error.Update(report.status());
     }
@@ -82,17 +82,19 @@ void GatherHealth(const Session& session, const ClusterStatus& servers, bool are
 absl::Status AskLeadingScheduler(const Session& session, Evidence& evidence) {
   TKV_ASSIGN_OR_RETURN(const auto all, AskScheduler(session, &SchedulerRpcs::GetAllStores,
                                                     schedulerpb::GetAllStoresRequest()));
-  if (all.stores().empty()) return absl::OkStatus();  // It is a standalone server.
-  evidence.has_scheduler = true;
+  if (!all.stores().empty()) evidence.has_scheduler = true;
   evidence.stores.assign(all.stores().begin(), all.stores().end());
+  TKV_ASSIGN_OR_RETURN(evidence.has_unfinished_restore, HasUnfinishedRestore(session));
+  if (all.stores().empty()) return absl::OkStatus();  // It is a standalone server.
   TKV_ASSIGN_OR_RETURN(const auto config, AskScheduler(session, &SchedulerRpcs::GetClusterConfig,
                                                        schedulerpb::GetClusterConfigRequest()));
   evidence.replicas = static_cast<int>(config.cluster().max_peer_count());
   TKV_ASSIGN_OR_RETURN(
       evidence.registrar,
-      AskRegistrar(session, &control::CareClient::Stub::Examine, carepb::ExamineRequest()));
+      AskRegistrar(session, &control::ControlClient::Stub::Examine, carepb::ExamineRequest()));
   evidence.blocking_hold = DescribeBlockingHold(session);
   TKV_ASSIGN_OR_RETURN(evidence.late_backups, DescribeLateBackups(session));
+  TKV_ASSIGN_OR_RETURN(evidence.faulty_backups, DescribeFaultyBackups(session));
   return absl::OkStatus();
 }
 
@@ -188,7 +190,7 @@ absl::Status GatherStores(const Session& session, Evidence& evidence) {
   absl::Status status = GatherServers(session, {}, evidence);
   if (status.ok()) status = GatherHeardStores(session, evidence);
   if (!evidence.cluster.stores.empty()) return status;
-  // The scheduler is too old to tell whom it hears, or hears no store.
+  // The scheduler hears no store, or is a student's and does not tell.
   const ClientOptions options = ShareOfTime(session, 40);
   Session first = session.With(session.client, options);
   const auto stores = ParseStoreAddresses(FindStoresOfScheduler(first));

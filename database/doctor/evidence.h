@@ -24,8 +24,10 @@ struct Evidence {
   int replicas = 0;
   std::vector<metapb::Store> stores = {};  // including the removed ones
   carepb::ExamineResponse registrar = {};
+  bool has_unfinished_restore = false;
   std::string blocking_hold = {};
-  std::map<std::string, std::string> late_backups = {};  // see DescribeLateBackups()
+  std::map<std::string, std::string> late_backups = {};    // see DescribeLateBackups()
+  std::map<std::string, std::string> faulty_backups = {};  // see DescribeFaultyBackups()
   std::string lone_scheduler = {};  // its address, if it works but knows no store
 };
 

@@ -177,10 +177,16 @@ class Examination {
   }
 
   void AddNotesOfScheduler() {
+    if (evidence_.has_unfinished_restore) {
+      diagnosis_.Add(AboutCluster(Cause::kUnfinishedRestore,
+                                  "a restore is not finished, so the cluster may lack keys"));
+    }
     if (!evidence_.blocking_hold.empty())
       diagnosis_.Add(AboutCluster(Cause::kHold, evidence_.blocking_hold));
     for (const auto& [name, problem] : evidence_.late_backups)
       diagnosis_.Add(AboutCluster(Cause::kLateBackup, problem, name));
+    for (const auto& [problem, remedy] : evidence_.faulty_backups)
+      diagnosis_.Add(AboutCluster(Cause::kFaultyBackup, problem, remedy));
     const carepb::ExamineResponse& known = evidence_.registrar;
     if (!known.has_level() || known.level().active() >= control::kFormatLevelMax) return;
     const std::string waits_for = absl::StrJoin(known.level_waits_for(), ", ");

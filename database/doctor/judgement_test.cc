@@ -304,8 +304,10 @@ const Case kCasesOfScheduler[] = {
     {{kPartlyUnknown}, [](Scene& s) { s.later_error = Unavailable("too late"); }},
     {{kUnreported}, [](Scene& s) { s.registrar.set_unavailable_regions(1); }},
     {{kTwoMembers}, [](Scene& s) { s.members.regions[0].region.mutable_peers()->RemoveLast(); }},
+    {{kUnfinishedRestore}, [](Scene& s) { s.has_unfinished_restore = true; }},
     {{kHold}, [](Scene& s) { s.blocking_hold = "a hold keeps old versions"; }},
     {{kLateBackup}, [](Scene& s) { s.late_backups["daily"] = "a backup is behind"; }},
+    {{kFaultyBackup}, [](Scene& s) { s.faulty_backups["a file is corrupted"] = "copy it back"; }},
     {{kFormatLevel}, [](Scene& s) { s.registrar.mutable_level(); }},
     {{kFormatLevel}, [](Scene& s) {
        s.registrar.mutable_level();

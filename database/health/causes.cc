@@ -137,11 +137,15 @@ constexpr Rule kRules[] = {
      "wait some seconds. If this lasts, read the logs of the stores, which report their regions"},
     {kTwoMembers, "two_members", kNote, State::kServing, kApart,
      "add a third; see \"Adding and removing servers\" in docs/operate/running.md"},
+    {kUnfinishedRestore, "unfinished_restore", kProblem, State::kServing, kApart,
+     "if the command no longer runs, repeat it with --resume. To accept the data as it is, run: "
+     "tinykv-ctl gc release unfinished-restore"},
     {kHold, "hold", kNote, State::kServing, kApart,
      "if it is not needed, run: tinykv-ctl gc release NAME"},
     {kLateBackup, "late_backup", kProblem, State::kServing, kApart,
      "start backup --follow again, or read its messages; it may still be making a full backup. If "
      "you have ended it for good, run: tinykv-ctl gc release {detail}"},
+    {kFaultyBackup, "faulty_backup", kProblem, State::kServing, kApart, "{detail}"},
     {kFormatLevel, "format_level", kNote, State::kServing, kApart, "{detail}"},
 
     {kNoStore, "no_stores", kOutage, State::kServing, kApart, "{detail}"},

@@ -106,8 +106,10 @@ enum class Cause {
   kPartlyUnknown,
   kUnreported,
   kTwoMembers,
+  kUnfinishedRestore,
   kHold,
   kLateBackup,
+  kFaultyBackup,
   kFormatLevel,
   // Findings about regions.
   kNoStore,

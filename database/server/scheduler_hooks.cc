@@ -1,4 +1,4 @@
-// ServedRegistrar is the SchedulerHooks of the product. It connects a Registrar to the network,
+// ServedRegistrar is the SchedulerHooks of the database. It connects a Registrar to the network,
 // runs a HealthWatch, and asks the members of the scheduler for their format levels.
 #include <algorithm>
 #include <functional>
@@ -6,7 +6,7 @@
 
 #include "common/server/handler_runner.h"
 #include "common/storage/timestamp.h"
-#include "database/check_in/care_client.h"
+#include "database/check_in/control_client.h"
 #include "database/check_in/first_start.h"
 #include "database/check_in/registrar.h"
 #include "database/health/agreed_clock.h"
@@ -134,7 +134,7 @@ class ServedRegistrar final : public SchedulerHooks {
                             .delay = config_.scheduler.merge_delay,
                             .is_allowed = [this] { return format_level() >= kLevelOfMerges; }});
   }
-  scheduler::MergePolicy load_policy() override { return placement::MakeLoadPolicy(); }
+  scheduler::LoadPolicy load_policy() override { return placement::MakeLoadPolicy(); }
 
  private:
   template <typename Request, typename Response>
@@ -218,8 +218,8 @@ class ServedRegistrar final : public SchedulerHooks {
     meant.set_announced_level(registrar_.announced_level());
     absl::StatusOr<carepb::Identity> answer = self_;
     if (member != self_.store_id()) {
-      CareClient& client = clients_.try_emplace(member, options_).first->second;
-      answer = client.Ask(address, &CareClient::Stub::Greet, meant);
+      ControlClient& client = clients_.try_emplace(member, options_).first->second;
+      answer = client.Ask(address, &ControlClient::Stub::Greet, meant);
     } else if (!OnGreeting(meant).ok()) {
       return {};
     }
@@ -284,9 +284,9 @@ class ServedRegistrar final : public SchedulerHooks {
   std::atomic<bool> needs_recovery_ = false;
   std::atomic<int64_t> timestamp_lead_ms_ = 0;
   Mutex mutex_;
-  std::atomic<uint32_t> closed_level_ = 1;  // changes under the mutex
-  std::map<StoreId, CareClient> clients_;   // Only asking_ uses them.
-  std::optional<HealthWatch> watch_;        // empty if the data is in memory
+  std::atomic<uint32_t> closed_level_ = 1;    // changes under the mutex
+  std::map<StoreId, ControlClient> clients_;  // Only asking_ uses them.
+  std::optional<HealthWatch> watch_;          // empty if the data is in memory
   std::shared_ptr<void> watched_;
   FindingsBoard board_{[this] { return watch_ ? watch_->Report() : carepb::HealthReport(); }};
   std::unique_ptr<Metrics::Registration> collector_;

@@ -341,10 +341,10 @@ lsm::Options StoreServer::KvOptions() const {
 absl::Status StoreServer::MaybeRestore() const {
   const std::string kv = JoinPath(config_.data, "kv");
   FileSystem& disk = FileSystemOf(config_);
-  if (config_.cluster.restore.empty() || disk.Exists(kv) ||
-      disk.Exists(JoinPath(config_.data, "raft"))) {
-    return absl::OkStatus();
-  }
+  if (config_.cluster.restore.empty()) return absl::OkStatus();
+  TKV_ASSIGN_OR_RETURN(const bool has_data, PathExists(disk, kv));
+  TKV_ASSIGN_OR_RETURN(const bool has_logs, PathExists(disk, JoinPath(config_.data, "raft")));
+  if (has_data || has_logs) return absl::OkStatus();
   TKV_ASSIGN_OR_RETURN(const Stores stores, ParseStores(config_.cluster.stores));
   TKV_RETURN_IF_ERROR(CheckMayChooseId(config_.cluster, stores));
   const absl::Status status =
@@ -544,7 +544,7 @@ std::vector<Monitor::Finding> StoreServer::Examine() const {
   if (is_rejoining_ && options_.choose_start) {
     findings.push_back({"has no data yet, and does not vote until it has that of the others",
                         "let both others run. If one of them has no data either, see \"Rebuilding "
-                        "the scheduler\" in docs/recovery.md"});
+                        "the scheduler\" in docs/operate/recovery.md"});
   }
   for (lsm::DB* engine : {raft_.get(), kv_.get()}) {
     if (const absl::Status error = engine->GetStatistics().write_error; !error.ok()) {

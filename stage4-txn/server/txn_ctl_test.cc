@@ -304,7 +304,7 @@ TEST_F(TxnCtl, ShowsHowTheTransactionsOfLocksStand) {
   EXPECT_TRUE(Contains(Command({"locks", "--older", "soon"}).err, "is no time")) << older;
 }
 
-// A hand-out refuses raw writes, and the product keeps them apart.
+// A hand-out refuses raw writes, and the database keeps them apart.
 TEST_F(TxnCtl, RawWritesCannotChangeRecords) {
   Command({"raw", "put", R"(k\0\0\0\0\0\0\0\xf8)", "no lock", "--cf", "lock"});
   EXPECT_EQ(Command({"put", "k", "1"}).exit, 0);

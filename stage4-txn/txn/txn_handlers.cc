@@ -141,7 +141,8 @@ asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> TxnHandlers::KvCommitIn
     TKV_RETURN_IF_ERROR(SpareUnwrittenKeys(reader, writes));
     return writes;
   };
-  const auto write = std::bind_front(&TxnHandlers::WriteCommit, this, std::cref(request));
+  const auto write =
+      std::bind_front(&TxnHandlers::WriteCommitWhilePending, this, std::cref(request));
   StepRunner steps(collected_, latches_, write);
   const bool readers_wait = async_extension_ != nullptr && request.keys_size() <= kPendingKeysMax;
   const kvrpcpb::Context context = ContextForReadAt(request.context(), request.commit_version());
@@ -166,9 +167,8 @@ asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> TxnHandlers::KvCommitIn
 
 // A reader that meets a lock needs further requests, and often writes the same commit again. So the
 // keys are pending until the write is done, and readers wait in the store instead.
-asio::awaitable<absl::Status> TxnHandlers::WriteCommit(const kvrpcpb::CommitRequest& request,
-                                                       const kvrpcpb::Context& context,
-                                                       WriteSet writes) {
+asio::awaitable<absl::Status> TxnHandlers::WriteCommitWhilePending(
+    const kvrpcpb::CommitRequest& request, const kvrpcpb::Context& context, WriteSet writes) {
   const PendingCommits::Entry pending =
       commits_.Add({request.keys().begin(), request.keys().end()}, request.commit_version());
   // The engine inserts several records of one column family faster than alternating ones.

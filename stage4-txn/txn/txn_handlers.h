@@ -215,8 +215,9 @@ class TxnHandlers final {
   static absl::StatusOr<WriteSet> KeepVersions(const MvccReader& reader, WriteSet writes);
   absl::Status CheckMutation(const kvrpcpb::Mutation& mutation) const;
   // Writes what HandleCommit() has decided. REQUIRES: the keys of `request` are latched.
-  asio::awaitable<absl::Status> WriteCommit(const kvrpcpb::CommitRequest& request,
-                                            const kvrpcpb::Context& context, WriteSet writes);
+  asio::awaitable<absl::Status> WriteCommitWhilePending(const kvrpcpb::CommitRequest& request,
+                                                        const kvrpcpb::Context& context,
+                                                        WriteSet writes);
 
   // These are the steps of a prewrite. extras/prewrite_steps.cc explains them.
   struct PrewriteState;

@@ -47,9 +47,11 @@ LONG_TESTS = {
         "tests/tools/play/test_skipped_holes.py",
     ],
     "costly-python": [
+        "teaching/exam/tests/test_keys.py",
         "tests/tools/test_cost.py",
         "tests/tools/test_history.py",
         "tests/tools/test_pins.py",
+        "tests/tools/test_project.py::ExampleTest",
         "tests/tools/test_usual_commands.py::CMakeTest",
     ],
     "each-grpcio": ["clients/python/tests/test_package.py::PackageTest::test_with_older_libraries"],
@@ -86,7 +88,9 @@ def groups(seed: int) -> dict[str, list[Check]]:
     """Returns the checks of each group. Different values of `seed` share no seeds."""
     long = [*of_code(seed), *of_course(seed), *of_database(seed), *of_manual()]
     # A check that hangs must end before CI gives up, so that the table names it.
-    return {"ci": [replace(check, minutes_max=50) for check in of_ci()], "long": long}
+    # One in the background may first get no processor for a long time.
+    ci = [replace(one, minutes_max=70 if one.lane is Lane.BACKGROUND else 50) for one in of_ci()]
+    return {"ci": ci, "long": long}
 
 
 def flags(flag: str, values: Sequence[str]) -> str:

@@ -24,7 +24,8 @@ class SlownessTest(ClusterTest):
         with opened(self, f"http://{server.status}/{query}") as page:
             page.wait_for_timeout(1800)
             page.locator("#verdict", has_not_text="loading").wait_for()
-            return page.content()
+            # Unlike page.content(), a locator waits while the page moves to the leader.
+            return page.locator("html").inner_html()
 
     def causes(self):
         found = re.findall(r'<p class="cause warn">([^<]*)</p>', self.open(self.scheduler))

@@ -209,11 +209,12 @@ def open_dashboard(cluster: Cluster) -> None:
 
 
 def back_up(cluster: Cluster) -> None:
-    """Adds the continuous backup, uses it, and copies its volume."""
+    """Adds the continuous backup, uses and updates it, and copies its volume."""
     admin = Terminal(cluster.root, "root", CHECKOUT)  # The two pages have different functions ctl.
     admin.seconds_max = COMMAND_SECONDS_MAX
     admin.follow(backups.MANIFEST)
     backups.undo_deletion(admin, "/backup/tinykv", f"{KUBECTL} delete pod tinykv-backup-0")
+    admin.follow(backups.UPDATE)
     admin.follow(backups.COPY_VOLUME)
 
 
@@ -275,7 +276,7 @@ def kubernetes(check: Check) -> None:
 
 BLOCKS = [
     *(PREPARE, TRIAL, START, EXAMINE, ADD_USER, UPDATE, REPLACE, GROW, SHRINK),
-    *(CHANGE, backups.MANIFEST, backups.COPY_VOLUME, STOP, RESUME, REMOVE),
+    *(CHANGE, backups.MANIFEST, backups.UPDATE, backups.COPY_VOLUME, STOP, RESUME, REMOVE),
 ]
 SCENARIOS = [
     Scenario("kubernetes", "its guide, on a real node", kubernetes, BLOCKS, is_nightly=False),

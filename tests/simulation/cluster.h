@@ -86,6 +86,7 @@ class Cluster {
   uint64_t safe_point() const;
   // Returns the highest timestamp that a scheduler has given out.
   uint64_t newest_timestamp() const;
+  const AnswerWatch& answers() const { return *answers_; }
   // Returns whether a store has less free space than its reserve.
   bool HasFullDisk() const;
   // Returns whether a scheduler has accepted the load of a running store since this time.

@@ -7,15 +7,18 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
+#include "clients/ctl/cluster_time.h"
 #include "common/base/key_codec.h"
 #include "common/client/cluster_status.h"
 #include "common/client/key_at_bound.h"
 #include "common/client/raw_client.h"
+#include "common/storage/timestamp.h"
 #include "database/client/cluster_caller.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage3-multiraft/scheduler/service/etcd_calls.h"
 #include "tests/simulation/clients/shift.h"
 #include "tests/simulation/system/call.h"
+#include "tests/simulation/watches/answer_watch.h"
 #include "tests/simulation/watches/running_stores.h"
 
 namespace tinykv::simulation {
@@ -382,6 +385,25 @@ absl::Status CheckSafePoints(Cluster& cluster) {
     const std::string text = response.kvs().empty() ? "0" : response.kvs(0).value();
     if (uint64_t told = 0; !absl::SimpleAtoi(text, &told) || told < before.safe_point()) {
       Found(member->name(), " tells the safe point ", text, " after ", before.safe_point());
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckClockHistory(Cluster& cluster) {
+  if (!cluster.plan().mistakes.empty()) return absl::OkStatus();  // They lose its records.
+  const std::map<int64_t, Duration> told_times = cluster.answers().told_times();
+  const ClientOptions options = cluster.OptionsOfClient();
+  TKV_ASSIGN_OR_RETURN(const ctl::Timeline timeline,
+                       ctl::ReadTimeline(options, SystemClock(), cluster.newest_timestamp()));
+  const Duration allowed = cluster.plan().scheduler_clock_error + std::chrono::seconds(1);
+  for (const auto& [told_ms, when] : told_times) {
+    const int64_t date_ms = cluster.world().clock().UnixMillis() -
+                            (cluster.Now() - when) / std::chrono::milliseconds(1);
+    const uint64_t told = static_cast<uint64_t>(told_ms) << kLogicalBits;
+    if (std::chrono::milliseconds(told_ms - date_ms) > allowed &&
+        ctl::DoubtAboutDate(told, timeline).empty()) {
+      Found("the scheduler does not know that ", told, " was ", told_ms - date_ms, " ms ahead");
     }
   }
   return absl::OkStatus();

@@ -56,6 +56,9 @@ absl::Status CheckLoads(Cluster& cluster);
 // Each member of the scheduler answers etcd's read of the safe point. An old answer is a finding.
 absl::Status CheckSafePoints(Cluster& cluster);
 
+// The scheduler remembers each time at which a timestamp was ahead of the date.
+absl::Status CheckClockHistory(Cluster& cluster);
+
 // These servers answer /readyz with 200. This function does not block.
 absl::Status CheckReady(const std::vector<Host*>& servers);
 

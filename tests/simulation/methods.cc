@@ -19,7 +19,7 @@ std::vector<std::string> RefusedMethods() {
 
 std::vector<std::string> WithoutExcused(std::vector<std::string> paths) {
   std::vector<std::string> excused = RefusedMethods();
-  // Only older stores send their Raft messages one by one.
+  // Only the original TinyKV sends its Raft messages one by one.
   excused.emplace_back("/tinykvpb.TinyKv/Raft");
   // These calls follow the loss of a majority or of the scheduler, and may lose acknowledged
   // writes. So only the runs with mistakes make them.

@@ -165,6 +165,7 @@ class Run {
     Reach("remove a lost store", [this] { return RemoveLostStore(); });
     Reach("report the loads", [this] { return CheckLoads(cluster_); });
     Reach("read the safe point", [this] { return CheckSafePoints(cluster_); });
+    Reach("read the history of the clocks", [this] { return CheckClockHistory(cluster_); });
     // The command also fails for a lost store.
     if (!plan_.Has(Feature::kLostStore))
       Reach("run check", [this] { return RunCtl(cluster_, "check"); });

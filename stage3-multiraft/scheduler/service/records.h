@@ -49,7 +49,7 @@ struct Records {
   uint64_t safe_point = 0;         // see UpdateGCSafePoint
   Holds holds = {};
   schedulerpb::ClockHistory clock_history = {};  // see clock_record.h
-  std::string roster = {};  // see SchedulerHooks
+  std::string roster = {};                       // see SchedulerHooks
   // Stores that do not support this level cannot register. SchedulerHooks sets it from `roster`.
   uint32_t format_level = 0;
   // Only database/history/ adds to these two.

@@ -2,7 +2,8 @@
 //
 // These keys have no locks, and their commit timestamp may be older than that of a new reader. So
 // each reader first waits for the commits of its keys, and then opens its StorageReader. A store
-// with async commit also adds keys whose locks are being committed (TxnHandlers::WriteCommit()).
+// with async commit also adds keys whose locks are being committed
+// (TxnHandlers::WriteCommitWhilePending()).
 //
 // Thread-safety: safe.
 #pragma once

@@ -85,6 +85,10 @@ void AnswerWatch::SeeTimestamps(const Exchange& exchange) {
     Found(AnswerName(exchange), " repeats the timestamp ", std::max(lowest, other->second));
   }
   lowest_timestamps_[highest] = lowest;
+  if (const int64_t told_ms = response.timestamp().physical();
+      told_times_.empty() || told_ms / 1000 > told_times_.rbegin()->first / 1000) {
+    told_times_[told_ms] = exchange.now;
+  }
   timestamps_.Note(exchange, "timestamp", highest);
 }
 

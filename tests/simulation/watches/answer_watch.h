@@ -5,7 +5,6 @@
 //   2. A safe point is not below one that was told before its request.
 //   3. While a scheduler leads, the epoch that it tells for a region does not go back.
 //   4. All answers about the end of a transaction agree, until the safe point passes its start.
-//   5. No answer has a spare timestamp, with which the library of version 1.0.0 would start early.
 //
 // Thread-safety: none.
 #pragma once
@@ -31,6 +30,8 @@ class AnswerWatch {
   uint64_t newest_timestamp() const {
     return lowest_timestamps_.empty() ? 0 : lowest_timestamps_.rbegin()->first;
   }
+  // Returns when each second was first told, as the milliseconds of a timestamp.
+  const std::map<int64_t, Duration>& told_times() const { return told_times_; }
 
  private:
   // Rising has the answers that have raised a number.
@@ -58,6 +59,7 @@ class AnswerWatch {
 
   Rising timestamps_;
   std::map<uint64_t, uint64_t> lowest_timestamps_;  // of each answer, by its highest one
+  std::map<int64_t, Duration> told_times_;
   Rising safe_points_;
   std::set<uint64_t> ids_;
   // This map has the versions and the versions of the members, by scheduler and region.
