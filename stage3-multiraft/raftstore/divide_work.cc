@@ -9,12 +9,14 @@ namespace tinykv::raftstore {
 namespace {
 
 constexpr double kBusierPartMax = 0.75;
+constexpr double kCrossingPartMax = 0.5;
 // After the split, each side does this multiple of the work of a write that crosses the key.
 constexpr double kCostOfCrossing = 1.5;
 // A read that crosses the key becomes two requests, and either side may have most of its keys.
 constexpr double kCostOfCrossingRead = 0.7;
 // One side may get this many percent more work if 1 % less of it then crosses the key.
 constexpr double kDislikeOfCrossing = 10;
+constexpr double kDislikeOfCrossingRead = 1;
 
 // WorkByKey returns the work of all reads or all writes whose first or last key is below a key.
 class WorkByKey {
@@ -58,8 +60,9 @@ class Division {
     const double right = 1 - left - crossing_reads - crossing_writes;
     const double busier = std::max(left, right) + kCostOfCrossingRead * crossing_reads +
                           kCostOfCrossing * crossing_writes;
-    if (busier > kBusierPartMax) return std::numeric_limits<double>::infinity();
-    return busier + kDislikeOfCrossing * crossing_writes;
+    if (busier > kBusierPartMax || crossing_reads + crossing_writes > kCrossingPartMax)
+      return std::numeric_limits<double>::infinity();
+    return busier + kDislikeOfCrossing * crossing_writes + kDislikeOfCrossingRead * crossing_reads;
   }
 
  private:

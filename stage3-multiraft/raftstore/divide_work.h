@@ -30,7 +30,8 @@ using WeightedRequests = std::vector<WeightedRequest>;
 //
 // A write with keys on both sides becomes a transaction across regions, which costs several times
 // as much. This counts as work, and a key that few writes cross is preferred to a more even one. A
-// read with keys on both sides counts for both.
+// read with keys on both sides counts for both. No key is chosen that most of the work would cross,
+// because each such split only adds requests.
 std::optional<std::string> DivideWork(const WeightedRequests& earlier,
                                       const WeightedRequests& later);
 

@@ -177,12 +177,26 @@ TEST_F(RequestSampleTest, FindsNoKeyIfTransactionsMostlyReadButSpanAllTables) {
   EXPECT_FALSE(sample_.FindSplitKey(RangeOf("", ""), 0));
 }
 
-TEST_F(RequestSampleTest, DividesReadsOfManyScatteredKeys) {
+TEST_F(RequestSampleTest, FindsNoKeyThatMostReadsWouldCross) {
   for (int window = 0; window < 2; ++window) {
     for (int i = 0; i < 100; ++i) sample_.Note({std::to_string(100 + i), "999", /*cost=*/600});
     clock_.Advance(RequestSample::kWindow);
   }
-  EXPECT_TRUE(sample_.FindSplitKey(RangeOf("", ""), 0));
+  EXPECT_FALSE(sample_.FindSplitKey(RangeOf("", ""), 0));
+}
+
+// The most even key would be in the middle of the table "m/".
+TEST_F(RequestSampleTest, KeepsATableWholeThatReadsUseAllOver) {
+  for (int window = 0; window < 2; ++window) {
+    for (int i = 0; i < 100; ++i) {
+      sample_.Note({"a/" + AnyKey(i), "a/" + AnyKey(i), /*cost=*/30});
+      sample_.Note({"m/" + AnyKey(i), "m/999", /*cost=*/40});
+      sample_.Note({"z/" + AnyKey(i), "z/" + AnyKey(i), /*cost=*/30});
+    }
+    clock_.Advance(RequestSample::kWindow);
+  }
+  const std::string key = sample_.FindSplitKey(RangeOf("", ""), 0).value();
+  EXPECT_TRUE(key <= "m/100" || key > "m/999") << key;
 }
 
 }  // namespace
