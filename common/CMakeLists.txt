@@ -112,6 +112,7 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
       server/batch_calls.cc
       server/gzip.cc
       server/process_usage.cc
+      server/polling_turns.cc
     DEPENDS common_storage common_credentials common_config common_metrics tinykv_proto
     SPEED hot)
   target_link_libraries(common_server PRIVATE PkgConfig::MICROHTTPD PkgConfig::GNUTLS PkgConfig::GZIP)
@@ -134,6 +135,7 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
       server/admission/admission_queue_test.cc
       server/data_directory_test.cc
       server/error_response_test.cc
+      server/polling_turns_test.cc
       server/request_gate_test.cc
       server/server_test.cc
       server/status_server_test.cc
