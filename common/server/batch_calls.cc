@@ -57,13 +57,13 @@ void AddBatchCalls(uint64_t message_bytes_max, std::vector<Rpc>& rpcs) {
         !kvextpb::CallBatch::Method_Parse(rpc.path.substr(service.size()), &method)) {
       continue;
     }
-    batched[method] = [role = rpc.role, serve = std::get<Rpc::Unary>(rpc.serve)](UnaryCall& call) {
-      const absl::Status admitted = call.Admit(role);
-      admitted.ok() ? serve(call) : call.Finish(admitted);
+    batched[method] = [rpc](UnaryCall& call) {
+      const absl::Status admitted = call.Admit(rpc.role, rpc.kind);
+      admitted.ok() ? std::get<Rpc::Unary>(rpc.serve)(call) : call.Finish(admitted);
     };
   }
-  rpcs.push_back(
-      {service + "BatchCalls", Role::kRead, ServeBatchStreams<CallBatches>(std::move(batched))});
+  rpcs.push_back({service + "BatchCalls", Role::kRead, CallKind::kBatch,
+                  ServeBatchStreams<CallBatches>(std::move(batched))});
 }
 
 }  // namespace tinykv

@@ -68,12 +68,6 @@ void HandlerRunner::Running::LeaveOpen(const absl::Status& error) {
   status = Unavailable("the result is unknown: ", MessageOf(error));
 }
 
-asio::awaitable<absl::Status> HandlerRunner::AwaitStart(UnaryCall& call,
-                                                        const google::protobuf::Message& request) {
-  return AwaitCallback<absl::Status>(
-      [&call, &request](auto done) { call.Wait(request, std::move(done)); });
-}
-
 HandlerRunner::Method& HandlerRunner::MethodOf(const std::string& name) {
   return methods_.try_emplace(name, name, metrics_).first->second;
 }

@@ -88,9 +88,6 @@ class HandlerRunner {
   };
 
   Method& MethodOf(const std::string& name);
-  // Errors: "server is busy".
-  static asio::awaitable<absl::Status> AwaitStart(UnaryCall& call,
-                                                  const google::protobuf::Message& request);
 
   // The path of a small request is short on purpose: pass the gate, run the handler on the gRPC
   // thread, fill in the response, and count it. It takes no lock.
@@ -117,7 +114,7 @@ class HandlerRunner {
     try {
       Request request;
       absl::Status parsed = call.Parse(request);
-      if (parsed.ok() && !call.TryEnter(request)) parsed = co_await AwaitStart(call, request);
+      if (parsed.ok() && !call.TryEnter(request)) parsed = co_await call.AwaitStart(request);
       if (parsed.ok()) {
         absl::StatusOr<Response> result = co_await handler(request);
         if (LeavesCommitOpen(request, result.status())) {
@@ -146,6 +143,7 @@ class HandlerRunner {
     if (!result.ok()) {
       Response response;
       SetError(response, call.WithoutPaths(result.status()));
+      if (response.has_region_error()) call.TranslateError(*response.mutable_region_error());
       call.SetResponse(response);
       return response.has_region_error() ? Outcome::kRegionError : Outcome::kError;
     }

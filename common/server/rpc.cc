@@ -13,6 +13,7 @@
 
 #include "common/base/check.h"
 #include "common/base/status.h"
+#include "common/env/coroutine.h"
 #include "common/security/accounts.h"
 #include "common/security/guard.h"
 #include "common/server/gzip.h"
@@ -97,7 +98,7 @@ class RpcService final : public grpc::Service, private grpc::MessageAllocator<By
           auto& call = *static_cast<GrpcCall*>(context->GetRpcAllocatorState());
           grpc::ServerUnaryReactor* const reactor = call.Begin(*context);
           absl::Status admitted =
-              LacksCredentials(*context) ? OtherAccountError() : call.Admit(rpc.role);
+              LacksCredentials(*context) ? OtherAccountError() : call.Admit(rpc.role, rpc.kind);
           if (admitted.ok()) admitted = call.Expand(rules_);
           if (admitted.ok()) {
             serve(call);
@@ -150,7 +151,8 @@ class RpcService final : public grpc::Service, private grpc::MessageAllocator<By
 
 absl::Status UnaryCall::CheckRole(Role role) const { return rules_.guard.Check(*context_, role); }
 
-absl::Status UnaryCall::Admit(Role role) const {
+absl::Status UnaryCall::Admit(Role role, CallKind kind) {
+  ticket_.kind = kind;
   TKV_RETURN_IF_ERROR(CheckRole(role));
   if (request_bytes_.Length() <= rules_.request_bytes_max) return absl::OkStatus();
   // gRPC has the same text on a port without batches.
@@ -158,25 +160,40 @@ absl::Status UnaryCall::Admit(Role role) const {
                            rules_.request_bytes_max, ")");
 }
 
+std::string_view UnaryCall::user_agent() const {
+  const auto& metadata = context_->client_metadata();
+  const auto found = metadata.find("user-agent");
+  return found == metadata.end() ? ""
+                                 : std::string_view(found->second.data(), found->second.size());
+}
+
+void UnaryCall::TranslateError(errorpb::Error& error) const {
+  if (translation_ != nullptr && translation_->region_error)
+    translation_->region_error(*this, error);
+}
+
 absl::Status UnaryCall::Parse(google::protobuf::Message& request) {
   const bool is_small = request_bytes_.Length() <= MemoryBudget::kSmallBytes;
   TKV_RETURN_IF_ERROR(ParseMessage(request_bytes_, request));
   if (rules_.cluster_id) TKV_RETURN_IF_ERROR(CheckClusterOf(request, *rules_.cluster_id));
-  if (translation_ != nullptr) translation_->request(request);
+  if (translation_ != nullptr && translation_->request) translation_->request(request);
   // A request with many short fields needs much more memory than its bytes.
   if (is_small || rules_.requests.Reserve(request.SpaceUsedLong(), nullptr, request_memory_)) {
+    must_enter_ = ticket_.kind != CallKind::kUrgent;
     return absl::OkStatus();
   }
   return ServerIsBusy("other requests use up the memory");
 }
 
 bool UnaryCall::TryEnter(const google::protobuf::Message& request) {
+  must_enter_ = false;
   return rules_.admission == nullptr || rules_.admission->TryEnter(request, ticket_);
 }
 
-void UnaryCall::Wait(const google::protobuf::Message& request,
-                     absl::AnyInvocable<void(absl::Status)> done) {
-  rules_.admission->Wait(request, *context_, ticket_, std::move(done));
+asio::awaitable<absl::Status> UnaryCall::AwaitStart(const google::protobuf::Message& request) {
+  return AwaitCallback<absl::Status>([this, &request](auto done) {
+    rules_.admission->Wait(request, *context_, ticket_, std::move(done));
+  });
 }
 
 absl::Status UnaryCall::ReserveFor(const google::protobuf::Message& response) {
@@ -187,7 +204,9 @@ absl::Status UnaryCall::ReserveFor(const google::protobuf::Message& response) {
 }
 
 void UnaryCall::SetResponse(const google::protobuf::Message& response) {
-  if (translation_ == nullptr) return SerializeMessage(response, response_bytes_);
+  if (translation_ == nullptr || !translation_->response) {
+    return SerializeMessage(response, response_bytes_);
+  }
   const std::unique_ptr<google::protobuf::Message> translated(response.New());
   translated->CopyFrom(response);
   translation_->response(*translated);
@@ -195,6 +214,7 @@ void UnaryCall::SetResponse(const google::protobuf::Message& response) {
 }
 
 void UnaryCall::Finish(const absl::Status& status) {
+  TKV_CHECK(!must_enter_ && "only an urgent call may skip the admission");
   request_bytes_.Clear();
   request_memory_.Release();
   status.ok() ? Send(grpc::Status::OK) : Send(ToGrpc(WithoutPaths(status)));

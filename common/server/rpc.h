@@ -1,4 +1,4 @@
-// An Rpc is one method of a gRPC service, with the role that its callers need.
+// An Rpc is one method of a gRPC service, with the role that its callers need, and its kind.
 //
 // The server gets all messages as bytes, and parses them itself. So it can check the role and the
 // size first, and can say what is wrong with a malformed request.
@@ -8,11 +8,13 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
 #include <grpcpp/support/byte_buffer.h>
 #include <grpcpp/support/server_callback.h>
+#include <asio/awaitable.hpp>
 
 #include "absl/status/status.h"
 #include "common/security/role.h"
@@ -20,6 +22,9 @@
 #include "common/server/memory_budget.h"
 #include "common/transport/stream_handlers.h"
 
+namespace errorpb {
+class Error;
+}
 namespace google::protobuf {
 class Message;
 }
@@ -48,10 +53,12 @@ struct CallRules {
 // Thread-safety: none.
 class UnaryCall {
  public:
-  // Translation changes a request after it is parsed, and a response before it is sent.
+  // Translation changes a request after it is parsed, and a response before it is sent. Its
+  // members may be empty.
   struct Translation {
-    std::function<void(google::protobuf::Message&)> request;
-    std::function<void(google::protobuf::Message&)> response;
+    std::function<void(google::protobuf::Message&)> request = nullptr;
+    std::function<void(google::protobuf::Message&)> response = nullptr;
+    std::function<void(const UnaryCall&, errorpb::Error&)> region_error = nullptr;
   };
 
   explicit UnaryCall(CallRules& rules) : rules_(rules) {}
@@ -60,20 +67,25 @@ class UnaryCall {
   // Returns OK if the caller has `role`. Errors: those of Guard::Check().
   absl::Status CheckRole(Role role) const;
 
-  // Returns OK if the caller has `role`, and the request is not too large. Errors: those of
-  // CheckRole(); kResourceExhausted.
-  absl::Status Admit(Role role) const;
+  // Makes this a call of `kind`. Returns OK if the caller has `role`, and the request is not too
+  // large. Errors: those of CheckRole(); kResourceExhausted.
+  absl::Status Admit(Role role, CallKind kind);
+
+  // Returns the names that the caller's libraries give themselves.
+  std::string_view user_agent() const;
 
   // `translation` must outlive the call.
   void Translate(const Translation& translation) { translation_ = &translation; }
+  void TranslateError(errorpb::Error& error) const;
 
   // Parses the request. Errors: kInvalidArgument if it is malformed; ForeignCluster() if its
   // context is not for this cluster; "server is busy" if the running requests use up the memory.
   absl::Status Parse(google::protobuf::Message& request);
 
-  // These pass the call to the methods of Admission.
+  // These pass the call to the methods of Admission. Unless the call is urgent, TryEnter() must
+  // follow a successful Parse(), and Finish() checks this.
   bool TryEnter(const google::protobuf::Message& request);
-  void Wait(const google::protobuf::Message& request, absl::AnyInvocable<void(absl::Status)> done);
+  asio::awaitable<absl::Status> AwaitStart(const google::protobuf::Message& request);
   void NoteAnswer(bool has_succeeded) { ticket_.NoteAnswer(has_succeeded); }
 
   // Reserves memory for a response that may be large. Errors: "server is busy".
@@ -99,6 +111,7 @@ class UnaryCall {
   CallRules& rules_;
   Admission::Ticket ticket_;  // Its end starts other calls, after the memory is free.
   const Translation* translation_ = nullptr;  // null for most calls
+  bool must_enter_ = false;
   MemoryBudget::Reservation request_memory_;
   MemoryBudget::Reservation response_memory_;
 };
@@ -114,6 +127,7 @@ struct Rpc {
 
   std::string path;  // for example "/tinykvpb.TinyKv/RawGet"
   Role role;
+  CallKind kind;
   std::variant<Unary, Upload, Stream> serve;
   // A message of this stream has many requests, so it may exceed the limit for one request.
   bool carries_batches = false;

@@ -37,41 +37,43 @@ std::vector<Rpc> TinyKvRpcs(const TinyKvHandlers& handlers, HandlerRunner& runne
     if (handler) return runner.Serve(name, handler);
     return runner.Refuse(name, NotServedHere(name, is_scheduler ? kScheduler : comes_with));
   };
-  const auto add = [&](const char* name, Role role, const char* comes_with, const auto& handler) {
-    rpcs.push_back({Concat(kPathPrefix, name), role, serve(name, comes_with, handler)});
+  const auto add = [&](const char* name, Role role, CallKind kind, const char* comes_with,
+                       const auto& handler) {
+    rpcs.push_back({Concat(kPathPrefix, name), role, kind, serve(name, comes_with, handler)});
   };
   using enum Role;
-  add("RawGet", kRead, kRaw, handlers.raw_get);
-  add("RawScan", kRead, kRaw, handlers.raw_scan);
-  add("RawPut", kWrite, kRaw, handlers.raw_put);
-  add("RawDelete", kWrite, kRaw, handlers.raw_delete);
-  add("RawGetKeyTTL", kRead, kExpiring, handlers.raw_get_key_ttl);
-  add("RawPutWithTTL", kWrite, kExpiring, handlers.raw_put_with_ttl);
-  add("RawCompareAndSwap", kWrite, kExpiring, handlers.raw_compare_and_swap);
-  add("KvGet", kRead, kTransactions, handlers.kv_get);
-  add("KvBatchGet", kRead, kTransactions, handlers.kv_batch_get);
-  add("KvScan", kRead, kTransactions, handlers.kv_scan);
-  add("KvChanges", kRead, kTransactions, handlers.kv_changes);
-  add("KvScanLock", kRead, kTransactions, handlers.kv_scan_lock);
-  add("Coprocessor", kRead, kCoprocessor, handlers.coprocessor);
+  using enum CallKind;
+  add("RawGet", kRead, kReading, kRaw, handlers.raw_get);
+  add("RawScan", kRead, kReading, kRaw, handlers.raw_scan);
+  add("RawPut", kWrite, kWriting, kRaw, handlers.raw_put);
+  add("RawDelete", kWrite, kWriting, kRaw, handlers.raw_delete);
+  add("RawGetKeyTTL", kRead, kReading, kExpiring, handlers.raw_get_key_ttl);
+  add("RawPutWithTTL", kWrite, kWriting, kExpiring, handlers.raw_put_with_ttl);
+  add("RawCompareAndSwap", kWrite, kWriting, kExpiring, handlers.raw_compare_and_swap);
+  add("KvGet", kRead, kReading, kTransactions, handlers.kv_get);
+  add("KvBatchGet", kRead, kReading, kTransactions, handlers.kv_batch_get);
+  add("KvScan", kRead, kReading, kTransactions, handlers.kv_scan);
+  add("KvChanges", kRead, kReading, kTransactions, handlers.kv_changes);
+  add("KvScanLock", kRead, kReading, kTransactions, handlers.kv_scan_lock);
+  add("Coprocessor", kRead, kReading, kCoprocessor, handlers.coprocessor);
   // A reader needs the next two calls to get past the locks of clients that have died.
   const auto by_role = [&](const char* name, const auto& trusted, const auto& for_reader) {
-    rpcs.push_back({Concat(kPathPrefix, name), kRead,
+    rpcs.push_back({Concat(kPathPrefix, name), kRead, kUrgent,
                     ByRole(kWrite, serve(name, kTransactions, trusted),
                            serve(name, kTransactions, for_reader))});
   };
   by_role("KvCheckTxnStatus", handlers.kv_check_txn_status,
           handlers.kv_check_txn_status_for_reader);
   by_role("KvResolveLock", handlers.kv_resolve_lock, handlers.kv_resolve_lock_for_reader);
-  add("KvPrewrite", kWrite, kTransactions, handlers.kv_prewrite);
-  add("KvCommit", kWrite, kTransactions, handlers.kv_commit);
-  add("KvBatchRollback", kWrite, kTransactions, handlers.kv_batch_rollback);
-  add("KvTxnHeartBeat", kWrite, kTransactions, handlers.kv_txn_heart_beat);
-  add("KvGC", kAdmin, kTransactions, handlers.kv_gc);
-  add("StoreStatus", kRead, kStatus, handlers.store_status);
-  add("Backup", kAdmin, kBackup, handlers.backup);
-  add("Check", kAdmin, kCheck, handlers.check);
-  add("ChangeRegion", kAdmin, kChangeRegion, handlers.change_region);
+  add("KvPrewrite", kWrite, kWriting, kTransactions, handlers.kv_prewrite);
+  add("KvCommit", kWrite, kUrgent, kTransactions, handlers.kv_commit);
+  add("KvBatchRollback", kWrite, kUrgent, kTransactions, handlers.kv_batch_rollback);
+  add("KvTxnHeartBeat", kWrite, kUrgent, kTransactions, handlers.kv_txn_heart_beat);
+  add("KvGC", kAdmin, kUrgent, kTransactions, handlers.kv_gc);
+  add("StoreStatus", kRead, kUrgent, kStatus, handlers.store_status);
+  add("Backup", kAdmin, kUrgent, kBackup, handlers.backup);
+  add("Check", kAdmin, kUrgent, kCheck, handlers.check);
+  add("ChangeRegion", kAdmin, kUrgent, kChangeRegion, handlers.change_region);
   return rpcs;
 }
 
@@ -79,7 +81,7 @@ std::vector<Rpc> StoreRpcs(const StreamHandlers& handlers) {
   const auto upload = [](const char* name, Rpc::Upload serve) {
     if (!serve)
       serve = [name](const auto&) { return Unimplemented(NotServedHere(name, kStoreToStore)); };
-    return Rpc{Concat(kPathPrefix, name), Role::kStore, std::move(serve)};
+    return Rpc{Concat(kPathPrefix, name), Role::kStore, CallKind::kUrgent, std::move(serve)};
   };
   return {upload("Raft", handlers.raft), upload("RaftBatches", handlers.raft_batches),
           upload("Snapshot", handlers.snapshot)};

@@ -69,10 +69,11 @@ HealthWatch::HealthWatch(Parts parts)
   own_ = Measure({});
   // An executor opens descriptors for its first timer. None may be left when it is needed.
   timers_->PostAfter(kRoundInterval, [] {});
-  parts_.server.AddRpc({"/carepb.Care/GetHealth", Role::kRead, [this](UnaryCall& call) {
-                          call.SetResponse(Report());
-                          call.Finish(absl::OkStatus());
-                        }});
+  parts_.server.AddRpc(
+      {"/carepb.Care/GetHealth", Role::kRead, CallKind::kUrgent, [this](UnaryCall& call) {
+         call.SetResponse(Report());
+         call.Finish(absl::OkStatus());
+       }});
   rounds_->Post([this, &rounds = *rounds_] { Round(rounds); });
 }
 

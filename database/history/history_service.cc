@@ -221,43 +221,44 @@ void InstallHistory(const SchedulerParts& parts, bool serves_pd) {
   using rangepb::BarrierRequest, rangepb::BarrierResponse;
   using rangepb::ServiceSafePointRequest, rangepb::ServiceSafePointResponse;
   using enum Role;
+  using enum CallKind;
   const auto at_leader = [&](auto serve) { return parts.runner.AtLeader(parts.scheduler, serve); };
-  const auto own = [&](const char* name, Role role, const Rpc::Unary& serve) {
-    parts.server.AddRpc({Concat("/rangepb.History/", name), role, serve});
+  const auto own = [&](const char* name, Role role, CallKind kind, const Rpc::Unary& serve) {
+    parts.server.AddRpc({Concat("/rangepb.History/", name), role, kind, serve});
   };
-  const auto pd = [&](const char* name, Role role, const Rpc::Unary& serve) {
-    if (serves_pd) parts.server.AddRpc({Concat("/pdpb.PD/", name), role, serve});
+  const auto pd = [&](const char* name, Role role, CallKind kind, const Rpc::Unary& serve) {
+    if (serves_pd) parts.server.AddRpc({Concat("/pdpb.PD/", name), role, kind, serve});
   };
-  const auto both = [&](const char* name, Role role, const Rpc::Unary& serve) {
-    own(name, role, serve);
-    pd(name, role, serve);
+  const auto both = [&](const char* name, Role role, CallKind kind, const Rpc::Unary& serve) {
+    own(name, role, kind, serve);
+    pd(name, role, kind, serve);
   };
   const char* const hold = "a hold with a name";
   const auto with_parts = [&](auto serve) {
     return parts.runner.Unary<DeletionRequest, DeletionResponse>(std::bind_front(serve, parts));
   };
-  own("NoteDeletion", kStore, with_parts(NoteBreak));
-  own("NoteRestore", kAdmin, at_leader(NoteRestore));
-  own("FindDeletion", kRead, with_parts(FindForStream));
-  own("ListDeletions", kRead, at_leader(ListDeletions));
+  own("NoteDeletion", kStore, kUrgent, with_parts(NoteBreak));
+  own("NoteRestore", kAdmin, kUrgent, at_leader(NoteRestore));
+  own("FindDeletion", kRead, kUrgent, with_parts(FindForStream));
+  own("ListDeletions", kRead, kUrgent, at_leader(ListDeletions));
   if (parts.copy.cluster_id != 0) {
     StartCoroutine(AsioExecutor(parts.actor), MarkCopySoon(parts));
   }
-  both("GetGCState", kRead, at_leader(ReadGCState));
-  both("SetGCBarrier", kAdmin,
+  both("GetGCState", kRead, kUrgent, at_leader(ReadGCState));
+  both("SetGCBarrier", kAdmin, kUrgent,
        AtLevel(parts, hold, &ChangeAndSave<BarrierRequest, BarrierResponse, SetGCBarrier>));
-  both("DeleteGCBarrier", kAdmin,
+  both("DeleteGCBarrier", kAdmin, kUrgent,
        at_leader(&ChangeAndSave<BarrierRequest, BarrierResponse, DeleteGCBarrier>));
-  pd("UpdateServiceGCSafePoint", kAdmin,
+  pd("UpdateServiceGCSafePoint", kAdmin, kUrgent,
      AtLevel(parts, hold,
              &ChangeAndSave<ServiceSafePointRequest, ServiceSafePointResponse,
                             UpdateServiceGCSafePoint>));
-  pd("AdvanceTxnSafePoint", kAdmin,
+  pd("AdvanceTxnSafePoint", kAdmin, kUrgent,
      at_leader(&ChangeAndSave<AdvanceRequest, AdvanceResponse, AdvanceTxnSafePoint>));
-  pd("AdvanceGCSafePoint", kAdmin,
+  pd("AdvanceGCSafePoint", kAdmin, kUrgent,
      at_leader(&ChangeAndSave<AdvanceRequest, AdvanceResponse, AdvanceGCSafePoint>));
   if (!serves_pd) return;
-  parts.server.AddRpc({"/etcdserverpb.KV/Put", kAdmin,
+  parts.server.AddRpc({"/etcdserverpb.KV/Put", kAdmin, kUrgent,
                        parts.runner.Unary<etcdserverpb::PutRequest, etcdserverpb::PutResponse>(
                            std::bind_front(PutSafePoint, std::ref(parts.caller)))});
 }

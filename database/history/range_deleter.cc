@@ -59,8 +59,10 @@ void RangeDeleter::AddTo(TikvService& service) {
     return ranges::ForAdmins(service.Serve<Request, PlainResponse>(
         name, [run](const Request& request) { return CheckAndDelete(run, request); }));
   };
-  service.Add("KvDeleteRange", Role::kRead, serve("KvDeleteRange", &RangeDeleter::Delete));
-  service.AddUnlisted("UnsafeDestroyRange", 0, serve("UnsafeDestroyRange", &RangeDeleter::Destroy));
+  service.Add("KvDeleteRange", Role::kRead, CallKind::kUrgent,
+              serve("KvDeleteRange", &RangeDeleter::Delete));
+  service.AddUnlisted("UnsafeDestroyRange", 0, CallKind::kUrgent,
+                      serve("UnsafeDestroyRange", &RangeDeleter::Destroy));
 }
 
 asio::awaitable<absl::Status> RangeDeleter::Delete(const Request& request) {

@@ -94,21 +94,22 @@ void AddRawPort(const SchedulerHooks::Parts& parts, uint64_t offset) {
   const auto translation = std::make_shared<UnaryCall::Translation>();
   translation->request = EncodeRequestKeys;
   translation->response = std::bind_front(ConvertResponse, offset);
-  const Rpc::Stream query = [&runner = parts.runner, &scheduler = parts.scheduler](auto&, auto&) {
-    return new BidiStream<pdpb::QueryRegionRequest, pdpb::QueryRegionResponse>(
-        runner, runner.actor(), std::bind_front(QueryRawRegions, std::ref(scheduler)));
-  };
-  parts.server.AddPort(offset, [translation, query](Rpc& rpc) {
-    if (rpc.path == "/pdpb.PD/QueryRegion") rpc.serve = query;
-    if (auto* const unary = std::get_if<Rpc::Unary>(&rpc.serve)) {
-      *unary = [translation, serve = *unary](UnaryCall& call) {
-        call.Translate(*translation);
-        serve(call);
-      };
-    }
-    return rpc.path.starts_with("/pdpb.PD/") || rpc.path.starts_with("/etcdserverpb.") ||
-           rpc.path.starts_with("/meta_storagepb.");
-  });
+  parts.server.AddPort(
+      offset, [translation, &runner = parts.runner, &scheduler = parts.scheduler](Rpc& rpc) {
+        if (rpc.path == "/pdpb.PD/QueryRegion") {
+          rpc = BidiRpc<pdpb::QueryRegionRequest, pdpb::QueryRegionResponse>(
+              rpc.path, rpc.role, rpc.kind, runner, runner.actor(),
+              std::bind_front(QueryRawRegions, std::ref(scheduler)));
+        }
+        if (auto* const unary = std::get_if<Rpc::Unary>(&rpc.serve)) {
+          *unary = [translation, serve = *unary](UnaryCall& call) {
+            call.Translate(*translation);
+            serve(call);
+          };
+        }
+        return rpc.path.starts_with("/pdpb.PD/") || rpc.path.starts_with("/etcdserverpb.") ||
+               rpc.path.starts_with("/meta_storagepb.");
+      });
 }
 
 }  // namespace tinykv::control

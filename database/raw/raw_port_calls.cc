@@ -65,7 +65,7 @@ void AddRawPortCalls(TikvService& service, RawCommands& commands, Executor& scan
                      const LevelCheck& check) {
   service.AcceptRawPort();
   ForEachTikvRawCall(
-      commands, [&]<typename Request, typename Response>(const char* name, Role role,
+      commands, [&]<typename Request, typename Response>(const char* name, Role role, CallKind kind,
                                                          Handler<Request, Response> handler) {
         if constexpr (std::is_same_v<Request, tikvpb::RawScanRequest>) {
           // Even a short scan may step over a whole region, which must not block gRPC or Raft.
@@ -73,7 +73,7 @@ void AddRawPortCalls(TikvService& service, RawCommands& commands, Executor& scan
             return asio::co_spawn(AsioExecutor(scans), scan(request), asio::use_awaitable);
           };
         }
-        service.Add<Request, Response>(name, role, [handler, &check](const Request& request) {
+        service.Add<Request, Response>(name, role, kind, [handler, &check](const Request& request) {
           return ServeRawClient(handler, check, request);
         });
       });

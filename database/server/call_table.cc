@@ -50,21 +50,24 @@ void InstallTinyKvCalls(Server& server, DatabaseCalls& to) {
   table.kv_batch_rollback = Bound(to.async, &AsyncCommits::KvBatchRollback);
   to.raw->AddTinyKvCalls(table);
 
-  const auto add = [&server](const char* name, Role role, auto handler) {
-    server.AddRpc(
-        {Concat("/tinykvpb.TinyKv/", name), role, server.runner().Serve(name, std::move(handler))});
+  using enum CallKind;
+  const auto add = [&server](const char* name, Role role, CallKind kind, auto handler) {
+    server.AddRpc({Concat("/tinykvpb.TinyKv/", name), role, kind,
+                   server.runner().Serve(name, std::move(handler))});
   };
   PessimisticLocks& locks = PessimisticLocks::Of(to.course.handlers);
-  add("KvLock", Role::kWrite, Bound(locks, &PessimisticLocks::KvLock));
-  add("KvLockWaits", Role::kRead,
+  add("KvLock", Role::kWrite, kLocking, Bound(locks, &PessimisticLocks::KvLock));
+  add("KvLockWaits", Role::kRead, kUrgent,
       Handler<kvextpb::LockWaitsRequest, kvextpb::LockWaitsResponse>(
           std::bind_front(ListWaits, std::ref(locks), std::ref(to.serializable))));
-  add("KvCheckReads", Role::kWrite, Bound(to.serializable, &SerializableCalls::KvCheckReads));
-  add("KvReserve", Role::kWrite, Bound(to.serializable, &SerializableCalls::KvReserve));
+  add("KvCheckReads", Role::kWrite, kUrgent,
+      Bound(to.serializable, &SerializableCalls::KvCheckReads));
+  add("KvReserve", Role::kWrite, kReading, Bound(to.serializable, &SerializableCalls::KvReserve));
 }
 
 void InstallTikvCalls(const StoreParts& parts, DatabaseCalls& to) {
   using enum Role;
+  using enum CallKind;
   TxnHandlers& txn = to.course.handlers;
   const StatusHandler check = Bound(txn, &TxnHandlers::KvCheckTxnStatus);
   const StatusHandler check_for_reader =
@@ -72,28 +75,30 @@ void InstallTikvCalls(const StoreParts& parts, DatabaseCalls& to) {
   const ResolveHandler resolve_for_reader =
       Bound(to.course.verified, &VerifiedCalls::ResolveForReader);
   TikvService service(parts.server);
-  service.Add("KvGet", kRead, to.large.Guarded(Bound(txn, TikvGet)));
-  service.Add("KvBatchGet", kRead, to.large.Guarded(Bound(txn, TikvBatchGet)));
-  service.Add("KvScan", kRead, to.large.Guarded(Bound(txn, TikvScan)));
-  service.Add("KvScanLock", kRead, Bound(txn, TikvScanLock));
-  service.Add("KvPrewrite", kWrite, Bound(txn, TikvPrewrite));
-  service.Add("KvCommit", kWrite, Bound(txn, TikvCommit));
-  service.Add("KvTxnHeartBeat", kWrite, Bound(txn, &TxnHandlers::KvTxnHeartBeat));
+  service.Add("KvGet", kRead, kReading, to.large.Guarded(Bound(txn, TikvGet)));
+  service.Add("KvBatchGet", kRead, kReading, to.large.Guarded(Bound(txn, TikvBatchGet)));
+  service.Add("KvScan", kRead, kReading, to.large.Guarded(Bound(txn, TikvScan)));
+  service.Add("KvScanLock", kRead, kReading, Bound(txn, TikvScanLock));
+  service.Add("KvPrewrite", kWrite, kWriting, Bound(txn, TikvPrewrite));
+  service.Add("KvCommit", kWrite, kUrgent, Bound(txn, TikvCommit));
+  service.Add("KvTxnHeartBeat", kWrite, kUrgent, Bound(txn, &TxnHandlers::KvTxnHeartBeat));
   service.AddByRole<lockpb::CheckTxnStatusRequest, lockpb::CheckTxnStatusResponse>(
-      "KvCheckTxnStatus",
+      "KvCheckTxnStatus", kUrgent,
       std::bind_front(TikvCheckStatusPatiently, std::ref(txn), std::ref(to.timers)),
       std::bind_front(TikvCheckStatusForReader, check_for_reader));
   service.AddByRole<tikvpb::CleanupRequest, tikvpb::CleanupResponse>(
-      "KvCleanup", std::bind_front(TikvCleanup, check),
+      "KvCleanup", kUrgent, std::bind_front(TikvCleanup, check),
       std::bind_front(TikvCleanup, check_for_reader));
   service.AddByRole<tikvpb::ResolveLockRequest, kvrpcpb::ResolveLockResponse>(
-      "KvResolveLock", std::bind_front(TikvResolveLock, std::ref(txn), to.ask_primary),
+      "KvResolveLock", kUrgent, std::bind_front(TikvResolveLock, std::ref(txn), to.ask_primary),
       std::bind_front(TikvResolveLockForReader, resolve_for_reader));
-  service.Add("KvBatchRollback", kWrite, Bound(to.async, &AsyncCommits::TikvRollBack));
-  service.Add("KvCheckSecondaryLocks", kWrite, Bound(to.async, &AsyncCommits::CheckSecondaryLocks));
+  service.Add("KvBatchRollback", kWrite, kUrgent, Bound(to.async, &AsyncCommits::TikvRollBack));
+  service.Add("KvCheckSecondaryLocks", kWrite, kUrgent,
+              Bound(to.async, &AsyncCommits::CheckSecondaryLocks));
   PessimisticLocks& locks = PessimisticLocks::Of(txn);
-  service.Add("KvPessimisticLock", kWrite, Bound(locks, &PessimisticLocks::LockKeys));
-  service.Add("KVPessimisticRollback", kWrite, Bound(locks, &PessimisticLocks::UnlockKeys));
+  service.Add("KvPessimisticLock", kWrite, kLocking, Bound(locks, &PessimisticLocks::LockKeys));
+  service.Add("KVPessimisticRollback", kWrite, kUrgent,
+              Bound(locks, &PessimisticLocks::UnlockKeys));
   to.raw->AddTikvCalls(service);
   ranges::AddStoreCalls(service,
                         *parts.regions);  // SplitRegion, and the refusals of what TinyKV lacks

@@ -65,10 +65,12 @@ class ServedRegistrar final : public SchedulerHooks {
       clock_.Hear({.id = request.store_id()}, request.unix_ms());
       return registrar_.CheckIn(request);
     };
-    server.AddRpc({"/carepb.Care/CheckIn", Role::kStore,
+    server.AddRpc({"/carepb.Care/CheckIn", Role::kStore, CallKind::kUrgent,
                    parts.runner.Unary<carepb::CheckInRequest, carepb::CheckInResponse>(check_in)});
-    server.AddRpc({"/carepb.Care/Examine", Role::kRead, Serving(parts, &Registrar::Examine)});
-    server.AddRpc({"/carepb.Care/Recover", Role::kAdmin, Serving(parts, &Registrar::Recover)});
+    server.AddRpc({"/carepb.Care/Examine", Role::kRead, CallKind::kUrgent,
+                   Serving(parts, &Registrar::Examine)});
+    server.AddRpc({"/carepb.Care/Recover", Role::kAdmin, CallKind::kUrgent,
+                   Serving(parts, &Registrar::Recover)});
     ServeDeadlocks(server, SystemClock(), [this] { return scheduler_->IsActive(); });
     collector_ = parts.metrics.AddCollector([this](MetricSink& sink) {
       board_.Collect(sink);
@@ -169,10 +171,10 @@ class ServedRegistrar final : public SchedulerHooks {
               clock_.Hear(ServerId::Of(other.server()), other.unix_ms());
             }});
     watched_ = Watch("scheduler", actor_);
-    parts.server.AddRpc({"/carepb.Care/Greet", Role::kStore, [this](UnaryCall& call) {
-                           watch_->AnswerGreeting(
-                               call, self_, std::bind_front(&ServedRegistrar::OnGreeting, this));
-                         }});
+    parts.server.AddRpc(
+        {"/carepb.Care/Greet", Role::kStore, CallKind::kUrgent, [this](UnaryCall& call) {
+           watch_->AnswerGreeting(call, self_, std::bind_front(&ServedRegistrar::OnGreeting, this));
+         }});
   }
 
   void AddRangeCalls(const Parts& parts) {

@@ -135,19 +135,21 @@ class CheckIn final : public StoreHooks {
         .config = config_,
         .targets = [this] { return OtherServers(); },
         .complete = [this](carepb::Health& health) { AddContact(health); }});
-    server.AddRpc({"/carepb.Care/Greet", Role::kStore, [this](UnaryCall& call) {
+    server.AddRpc({"/carepb.Care/Greet", Role::kStore, CallKind::kUrgent, [this](UnaryCall& call) {
                      watch_->AnswerGreeting(call, self_,
                                             std::bind_front(&CheckIn::CheckIdentity, this));
                    }});
-    server.AddRpc({"/carepb.Care/Rebuild", Role::kAdmin, [this](UnaryCall& call) {
-                     carepb::RebuildRequest order;
-                     const absl::Status parsed = call.Parse(order);
-                     call.SetResponse(self_);
-                     call.Finish(parsed.ok() ? TakeOrder(order) : parsed);
-                   }});
-    server.AddRpc({"/carepb.Care/Ingest", Role::kAdmin, [this](UnaryCall& call) { Ingest(call); }});
     server.AddRpc(
-        {"/carepb.Care/Compact", Role::kAdmin, [this](UnaryCall& call) { Compact(call); }});
+        {"/carepb.Care/Rebuild", Role::kAdmin, CallKind::kUrgent, [this](UnaryCall& call) {
+           carepb::RebuildRequest order;
+           const absl::Status parsed = call.Parse(order);
+           call.SetResponse(self_);
+           call.Finish(parsed.ok() ? TakeOrder(order) : parsed);
+         }});
+    server.AddRpc({"/carepb.Care/Ingest", Role::kAdmin, CallKind::kUrgent,
+                   [this](UnaryCall& call) { Ingest(call); }});
+    server.AddRpc({"/carepb.Care/Compact", Role::kAdmin, CallKind::kUrgent,
+                   [this](UnaryCall& call) { Compact(call); }});
     collector_ = metrics.AddCollector([this](MetricSink& sink) {
       sink.Gauge("tinykv_store_sync_seconds",
                  "The time of a sync, or for how long the disk has not answered.",

@@ -31,8 +31,8 @@ RawCommands::Answer<kvextpb::RawCASResponse> SwapOnce(RawCommands& commands,
 
 void InstallTikvRaw(Server& server, RawCommands& commands, const MoreTikvCalls& more) {
   TikvService service(server);
-  ForEachTikvRawCall(commands, [&](const char* name, Role role, auto handler) {
-    service.Add(name, role, std::move(handler));
+  ForEachTikvRawCall(commands, [&](const char* name, Role role, CallKind kind, auto handler) {
+    service.Add(name, role, kind, std::move(handler));
   });
   if (more) more(service);
   std::move(service).Install(

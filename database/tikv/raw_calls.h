@@ -30,24 +30,25 @@ Handler<Request, Response> RawCall(
 
 }  // namespace internal
 
-// Calls `add` with the name, the role and the Handler of each raw call of TiKV's clients.
+// Calls `add` with the name, the role, the kind and the Handler of each raw call of TiKV's clients.
 template <typename Add>
 void ForEachTikvRawCall(RawCommands& commands, Add add) {
   using internal::RawCall;
-  add("RawGet", Role::kRead, RawCall(commands.handlers(), &RawHandlers::RawGet));
-  add("RawGetKeyTTL", Role::kRead, RawCall(commands, &RawCommands::GetKeyTtl));
-  add("RawBatchGet", Role::kRead, RawCall(commands, &RawCommands::BatchGet));
-  add("RawScan", Role::kRead, RawCall(commands, &RawCommands::Scan));
-  add("RawBatchScan", Role::kRead, RawCall(commands, &RawCommands::BatchScan));
-  add("RawChecksum", Role::kRead, RawCall(commands, &RawCommands::Checksum));
-  add("RawPut", Role::kWrite, RawCall(commands, &RawCommands::Put));
-  add("RawDelete", Role::kWrite, RawCall(commands.handlers(), &RawHandlers::RawDelete));
-  add("RawCompareAndSwap", Role::kWrite,
+  using enum CallKind;
+  add("RawGet", Role::kRead, kReading, RawCall(commands.handlers(), &RawHandlers::RawGet));
+  add("RawGetKeyTTL", Role::kRead, kReading, RawCall(commands, &RawCommands::GetKeyTtl));
+  add("RawBatchGet", Role::kRead, kReading, RawCall(commands, &RawCommands::BatchGet));
+  add("RawScan", Role::kRead, kReading, RawCall(commands, &RawCommands::Scan));
+  add("RawBatchScan", Role::kRead, kReading, RawCall(commands, &RawCommands::BatchScan));
+  add("RawChecksum", Role::kRead, kReading, RawCall(commands, &RawCommands::Checksum));
+  add("RawPut", Role::kWrite, kWriting, RawCall(commands, &RawCommands::Put));
+  add("RawDelete", Role::kWrite, kWriting, RawCall(commands.handlers(), &RawHandlers::RawDelete));
+  add("RawCompareAndSwap", Role::kWrite, kWriting,
       Handler<kvextpb::RawCASRequest, kvextpb::RawCASResponse>(
           std::bind_front(internal::SwapOnce, std::ref(commands))));
-  add("RawBatchPut", Role::kWrite, RawCall(commands, &RawCommands::BatchPut));
-  add("RawBatchDelete", Role::kWrite, RawCall(commands, &RawCommands::BatchDelete));
-  add("RawDeleteRange", Role::kWrite, RawCall(commands, &RawCommands::DeleteRange));
+  add("RawBatchPut", Role::kWrite, kWriting, RawCall(commands, &RawCommands::BatchPut));
+  add("RawBatchDelete", Role::kWrite, kWriting, RawCall(commands, &RawCommands::BatchDelete));
+  add("RawDeleteRange", Role::kWrite, kWriting, RawCall(commands, &RawCommands::DeleteRange));
 }
 
 // Makes `server` handle the raw requests of TiKV's clients with `commands`, which must outlive the

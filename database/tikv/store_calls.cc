@@ -88,30 +88,32 @@ Rpc::Unary ServeHealth(const RegionParts& parts) {
 }  // namespace
 
 void AddStoreCalls(TikvService& service, const RegionParts& parts) {
+  using enum CallKind;
   for (const Lacking& call : kLacking) {
-    service.AddUnlisted(call.name, call.batch_field,
+    service.AddUnlisted(call.name, call.batch_field, kUrgent,
                         std::bind_front(RefuseIn, call.error, std::string(call.reason)));
   }
   // A store with transactions serves this call.
   if (!parts.has_transactions) {
     const std::string reason = "this cluster stores raw keys; use RawDeleteRange";
-    service.AddUnlisted("UnsafeDestroyRange", 0,
+    service.AddUnlisted("UnsafeDestroyRange", 0, kUrgent,
                         std::bind_front(RefuseIn, ErrorField::kSecond, reason));
   }
   for (int field = kBroadcastField + 1; field <= kFutureFieldMax; ++field) {
-    service.AddUnlisted("", field,
+    service.AddUnlisted("", field, kUrgent,
                         std::bind_front(RefuseIn, ErrorField::kRegionError,
                                         Concat("TinyKV lacks call ", field, " of a batch")));
   }
   // This call only fills a cache of TiKV.
-  service.AddUnlisted("BroadcastTxnStatus", kBroadcastField, [](UnaryCall& call) {
+  service.AddUnlisted("BroadcastTxnStatus", kBroadcastField, kUrgent, [](UnaryCall& call) {
     call.SetResponse(rangepb::PlainResponse());
     call.Finish(absl::OkStatus());
   });
-  service.AddUnlisted("GetHealthFeedback", kHealthFeedbackField, ServeHealth(parts));
+  service.AddUnlisted("GetHealthFeedback", kHealthFeedbackField, kUrgent, ServeHealth(parts));
   Rpc::Unary split = service.Serve<rangepb::SplitRegionRequest, rangepb::SplitRegionResponse>(
       "SplitRegion", std::bind_front(SplitRegion, parts));
-  service.AddUnlisted("SplitRegion", 0, RefusingOthers(ErrorField::kRegionError, std::move(split)));
+  service.AddUnlisted("SplitRegion", 0, kUrgent,
+                      RefusingOthers(ErrorField::kRegionError, std::move(split)));
 }
 
 Rpc::Unary ForAdmins(Rpc::Unary serve) {

@@ -57,24 +57,56 @@ void AnswerRefusal(const std::string& name, const std::string& text, UnaryCall& 
   call.Finish(absl::OkStatus());
 }
 
-}  // namespace
-
-void TikvService::Add(const std::string& name, Role role, Rpc::Unary serve) {
-  TKV_CHECK(TikvDescriptor().FindMethodByName(name) != nullptr);
-  TKV_CHECK(!calls_.contains(name));
-  calls_[name] = {role, std::move(serve)};
+// Adds TiKV's own fields for an overload and a full disk. Clients pause for about a second after
+// them, which would be too long for the other causes of "server is busy", such as a handover.
+void AddTikvErrors(errorpb::Error& error) {
+  constexpr int kServerIsBusyField = 6;
+  constexpr int kDiskFullField = 15;
+  const errorpb::ServerIsBusy& busy = error.server_is_busy();
+  if (busy.backoff_ms() == 0 && !busy.is_disk_full()) return;
+  protobuf::UnknownFieldSet& fields =
+      *errorpb::Error::GetReflection()->MutableUnknownFields(&error);
+  const auto add = [&](int field, int field_of_reason) {
+    protobuf::UnknownFieldSet content;
+    content.AddLengthDelimited(field_of_reason, error.message());
+    std::string bytes;
+    TKV_CHECK(content.SerializeToString(&bytes));
+    fields.AddLengthDelimited(field, bytes);
+  };
+  // The Java client knows only the first field, and client-go prefers the second.
+  add(kServerIsBusyField, 1);
+  if (busy.is_disk_full()) add(kDiskFullField, 2);
 }
 
-void TikvService::AddUnlisted(const std::string& name, int batch_field, const Rpc::Unary& serve) {
+// The clients that are built on the Rust crate give up after these errors, but repeat a request
+// after an unknown one.
+void AddTikvErrorsIfObeyed(const UnaryCall& call, errorpb::Error& error) {
+  const std::string_view agent = call.user_agent();
+  if (agent.contains("grpc-go/") || agent.contains("grpc-java")) AddTikvErrors(error);
+}
+
+}  // namespace
+
+void TikvService::Add(const std::string& name, Role role, CallKind kind, Rpc::Unary serve) {
+  TKV_CHECK(TikvDescriptor().FindMethodByName(name) != nullptr);
+  TKV_CHECK(!calls_.contains(name));
+  calls_[name] = {role, kind, std::move(serve)};
+}
+
+void TikvService::AddUnlisted(const std::string& name, int batch_field, CallKind kind,
+                              const Rpc::Unary& serve) {
   TKV_CHECK(TikvDescriptor().FindMethodByName(name) == nullptr);
   TKV_CHECK(!calls_.contains(name));
   TKV_CHECK(!unlisted_.contains(batch_field));
-  if (!name.empty()) calls_[name] = {Role::kRead, serve};
+  if (!name.empty()) calls_[name] = {Role::kRead, kind, serve};
+  // In a batch, such a call does not get its request.
+  TKV_CHECK(batch_field == 0 || kind == CallKind::kUrgent);
   if (batch_field != 0) unlisted_[batch_field] = serve;
 }
 
 void TikvService::Refuse(const std::string& name, const std::string& reason) {
-  Add(name, Role::kRead, [name, reason](UnaryCall& call) { AnswerRefusal(name, reason, call); });
+  Add(name, Role::kRead, CallKind::kUrgent,
+      [name, reason](UnaryCall& call) { AnswerRefusal(name, reason, call); });
 }
 
 void TikvService::Install(const std::string& reason) && {
@@ -83,20 +115,29 @@ void TikvService::Install(const std::string& reason) && {
     const std::string name(method.name());
     if (!method.client_streaming() && !calls_.contains(name)) Refuse(name, reason);
   }
+  static const UnaryCall::Translation kInBatch = {
+      .region_error = [](const UnaryCall&, errorpb::Error& error) { AddTikvErrors(error); }};
+  static const UnaryCall::Translation kAlone = {.region_error = AddTikvErrorsIfObeyed};
   BatchedRpcs batched = std::move(unlisted_);
   for (const auto& [name, added] : calls_) {
-    server_.AddRpc({TikvPathOf(name), added.role, added.serve});
+    server_.AddRpc(
+        {TikvPathOf(name), added.role, added.kind, [serve = added.serve](UnaryCall& call) {
+           call.Translate(kAlone);
+           serve(call);
+         }});
     const auto* const field = tikvpb::Command::descriptor()->FindFieldByName(name);
     if (field == nullptr) continue;
     // A gRPC error would end the stream, and with it the calls that the client may make.
     batched[field->number()] = [name, added](UnaryCall& call) {
-      const absl::Status admitted = call.Admit(added.role);
+      call.Translate(kInBatch);
+      const absl::Status admitted = call.Admit(added.role, added.kind);
       admitted.ok() ? added.serve(call)
                     : AnswerRefusal(name, std::string(MessageOf(admitted)), call);
     };
   }
   server_.AddRpc({.path = TikvPathOf("BatchCommands"),
                   .role = Role::kRead,
+                  .kind = CallKind::kBatch,
                   .serve = ServeBatches(std::move(batched)),
                   .carries_batches = true});
 }

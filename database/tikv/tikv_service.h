@@ -43,25 +43,25 @@ class TikvService {
   explicit TikvService(Server& server) : server_(server) {}
 
   // Adds the call `name` for callers that have `role`.
-  void Add(const std::string& name, Role role, Rpc::Unary serve);
+  void Add(const std::string& name, Role role, CallKind kind, Rpc::Unary serve);
 
   template <typename Request, typename Response>
-  void Add(const std::string& name, Role role, Handler<Request, Response> handler) {
-    Add(name, role, Serve(name, std::move(handler)));
+  void Add(const std::string& name, Role role, CallKind kind, Handler<Request, Response> handler) {
+    Add(name, role, kind, Serve(name, std::move(handler)));
   }
 
   // `object` must outlive the server.
   template <typename Object, typename Request, typename Response>
-  void Add(const std::string& name, Role role, Object& object,
+  void Add(const std::string& name, Role role, CallKind kind, Object& object,
            asio::awaitable<absl::StatusOr<Response>> (Object::*method)(const Request&)) {
-    Add(name, role, Handler<Request, Response>(std::bind_front(method, &object)));
+    Add(name, role, kind, Handler<Request, Response>(std::bind_front(method, &object)));
   }
 
   // Adds a call that has another handler for the callers that may only read.
   template <typename Request, typename Response>
-  void AddByRole(const std::string& name, Handler<Request, Response> for_writer,
+  void AddByRole(const std::string& name, CallKind kind, Handler<Request, Response> for_writer,
                  Handler<Request, Response> for_reader) {
-    Add(name, Role::kRead,
+    Add(name, Role::kRead, kind,
         ByRole(Role::kWrite, Serve(name, std::move(for_writer)),
                Serve(name, std::move(for_reader))));
   }
@@ -81,7 +81,8 @@ class TikvService {
 
   // Adds a call that tikvpb.proto does not name, for all callers with a role. `batch_field` is its
   // number in a batch, or 0. If `name` is empty, it comes only in batches.
-  void AddUnlisted(const std::string& name, int batch_field, const Rpc::Unary& serve);
+  void AddUnlisted(const std::string& name, int batch_field, CallKind kind,
+                   const Rpc::Unary& serve);
 
   // Lets the raw calls that are added from now on serve clients of the raw port (raw_port_mark.h).
   void AcceptRawPort() { accepts_raw_port_ = true; }
@@ -95,6 +96,7 @@ class TikvService {
  private:
   struct Call {
     Role role;
+    CallKind kind;
     Rpc::Unary serve;
   };
 

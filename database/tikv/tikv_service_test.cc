@@ -3,6 +3,7 @@
 #include "database/tikv/tikv_service.h"
 
 #include <grpcpp/create_channel.h>
+#include <grpcpp/impl/client_unary_call.h>
 #include <grpcpp/impl/codegen/proto_utils.h>
 #include <grpcpp/support/sync_stream.h>
 #include <gtest/gtest.h>
@@ -14,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/mutex.h"
 #include "common/base/proto_text.h"
 #include "common/base/text_test_util.h"
 #include "common/env/file_system.h"
@@ -84,24 +86,43 @@ Response Parsed(const std::string& bytes) {
   return response;
 }
 
+// Returns the numbers of the fields of a region error that only TiKV has.
+std::vector<int> TikvFieldsOf(const kvrpcpb::RawGetResponse& response) {
+  EXPECT_TRUE(response.region_error().has_server_is_busy());
+  const auto& fields = errorpb::Error::GetReflection()->GetUnknownFields(response.region_error());
+  std::vector<int> numbers(fields.field_count());
+  for (int i = 0; i < fields.field_count(); ++i) numbers[i] = fields.field(i).number();
+  return numbers;
+}
+
 class BatchCommands : public testing::Test {
  protected:
   BatchCommands() {
     TikvService service(server_);
-    service.Add("RawGet", Role::kRead, *this, &BatchCommands::Get);
-    service.Add("RawDelete", Role::kWrite, [](UnaryCall&) { TKV_CHECK(false); });
-    service.Add("KvCommit", Role::kRead, *this, &BatchCommands::Commit);
+    service.Add("RawGet", Role::kRead, CallKind::kReading, *this, &BatchCommands::Get);
+    service.Add("RawDelete", Role::kWrite, CallKind::kWriting,
+                [](UnaryCall&) { TKV_CHECK(false); });
+    service.Add("KvCommit", Role::kRead, CallKind::kUrgent, *this, &BatchCommands::Commit);
     std::move(service).Install("not here");
     TKV_CHECK(server_.Start().ok());
     channel_ = grpc::CreateChannel(server_.address(), grpc::InsecureChannelCredentials());
   }
 
-  // The value is the key, except for two special keys.
+  // The value is the key, except for some special keys.
   asio::awaitable<absl::StatusOr<kvrpcpb::RawGetResponse>> Get(
       const kvrpcpb::RawGetRequest& request) {
     if (request.key() == "slow") {
       co_await AwaitCallback<bool>([this](auto done) { held_.set_value(std::move(done)); });
     }
+    if (request.key() == "parked") {
+      co_await AwaitCallback<bool>([this](auto done) {
+        MutexLock lock(mutex_);
+        parked_.push_back(std::move(done));
+      });
+    }
+    if (request.key() == "overloaded") co_return ServerIsOverloaded("crowd");
+    if (request.key() == "full") co_return DiskIsFull("store 1");
+    if (request.key() == "moving") co_return ServerIsBusy("handover");
     kvrpcpb::RawGetResponse response;
     response.set_value(request.key() == "large" ? std::string(1 << 20, 'v') : request.key());
     co_return response;
@@ -132,6 +153,8 @@ class BatchCommands : public testing::Test {
 
   const TemporaryDirectory folder_;
   std::promise<absl::AnyInvocable<void(bool)>> held_;
+  Mutex mutex_;
+  std::vector<absl::AnyInvocable<void(bool)>> parked_ ABSL_GUARDED_BY(mutex_);
   Metrics metrics_;
   Server server_{Options(), metrics_, SystemClock()};
   std::shared_ptr<grpc::Channel> channel_;
@@ -188,6 +211,63 @@ TEST_F(BatchCommands, GiveNoResponseToACommitWhoseResultIsUnknown) {
   EXPECT_EQ(all[1].call_case(), tikvpb::Command::CALL_NOT_SET);
   EXPECT_EQ(all[2].call_case(), tikvpb::Command::CALL_NOT_SET);
   EXPECT_TRUE(Parsed<kvrpcpb::CommitResponse>(all[3].kvcommit()).has_region_error());
+}
+
+TEST_F(BatchCommands, ReportAnOverloadAndAFullDiskInTheFieldsOfTikv) {
+  BatchClient client(channel_);
+  client.AddGet(1, "overloaded");
+  client.AddGet(2, "full");
+  client.AddGet(3, "moving");
+  ASSERT_TRUE(client.Send());
+  auto all = client.Receive(3);
+  EXPECT_EQ(TikvFieldsOf(Parsed<kvrpcpb::RawGetResponse>(all[1].rawget())), std::vector{6});
+  EXPECT_EQ(TikvFieldsOf(Parsed<kvrpcpb::RawGetResponse>(all[2].rawget())), (std::vector{6, 15}));
+  EXPECT_TRUE(TikvFieldsOf(Parsed<kvrpcpb::RawGetResponse>(all[3].rawget())).empty());
+}
+
+TEST_F(BatchCommands, SingleCallsGetTheErrorsOfTikvUnlessTheirClientWouldGiveUp) {
+  const auto fields_for = [this](const std::string& agent) {
+    grpc::ChannelArguments arguments;
+    arguments.SetUserAgentPrefix(agent);
+    const auto channel =
+        grpc::CreateCustomChannel(server_.address(), grpc::InsecureChannelCredentials(), arguments);
+    grpc::ClientContext context;
+    context.AddMetadata("authorization", Concat(kTokenPrefix, kReaderToken));
+    kvrpcpb::RawGetRequest get;
+    get.set_key("overloaded");
+    kvrpcpb::RawGetResponse response;
+    const grpc::internal::RpcMethod method("/tikvpb.Tikv/RawGet",
+                                           grpc::internal::RpcMethod::NORMAL_RPC);
+    EXPECT_TRUE(
+        grpc::internal::BlockingUnaryCall(channel.get(), method, &context, get, &response).ok());
+    return TikvFieldsOf(response);
+  };
+  EXPECT_EQ(fields_for("grpc-java-netty/1.48.0"), std::vector{6});
+  EXPECT_EQ(fields_for("grpc-go/1.70.0"), std::vector{6});
+  EXPECT_TRUE(fields_for("tonic/0.10.2").empty());
+}
+
+TEST_F(BatchCommands, ReadsThatWaitKeepTheirPlacesAndAShortTimeoutIsRespected) {
+  constexpr uint64_t kPlaces = 256;
+  BatchClient client(channel_);
+  for (uint64_t id = 1; id <= kPlaces; ++id) client.AddGet(id, "parked");
+  kvrpcpb::RawGetRequest hurried;
+  hurried.set_key("a");
+  // This is max_execution_duration_ms.
+  kvrpcpb::Context::GetReflection()
+      ->MutableUnknownFields(hurried.mutable_context())
+      ->AddVarint(14, 60);
+  client.Add(0).set_rawget(hurried.SerializeAsString());
+  ASSERT_TRUE(client.Send());
+  const auto refused = Parsed<kvrpcpb::RawGetResponse>(client.Receive(1)[0].rawget());
+  EXPECT_TRUE(refused.region_error().has_server_is_busy());
+  std::vector<absl::AnyInvocable<void(bool)>> parked;
+  {
+    MutexLock lock(mutex_);
+    parked.swap(parked_);
+  }
+  for (auto& resume : parked) resume(true);
+  EXPECT_EQ(client.Receive(kPlaces).size(), kFirstLimit);
 }
 
 TEST_F(BatchCommands, LimitEachRequestAndNotTheBatch) {

@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "common/env/coroutine.h"
@@ -21,17 +22,18 @@ class BidiStream final : public Rpc::StreamReactor {
  public:
   using Handler = std::function<scheduler::Answer<std::optional<Response>>(const Request&)>;
 
-  // `handler` runs on `executor`. `runner` must outlive the stream. With `admission`, the requests
-  // wait there while the server is overloaded, and `runner` does not count the stream.
-  BidiStream(CallRunner& runner, asio::any_io_executor executor, Handler handler,
-             Admission* admission = nullptr, const grpc::CallbackServerContext* caller = nullptr)
+  // `handler` runs on `executor`. `runner` must outlive the stream. Unless `kind` is urgent, the
+  // requests wait in `admission` during an overload, and `runner` does not count the stream.
+  BidiStream(CallRunner& runner, asio::any_io_executor executor, Handler handler, CallKind kind,
+             Admission* admission, const grpc::CallbackServerContext* caller)
       : runner_(runner),
         executor_(std::move(executor)),
         handler_(std::move(handler)),
-        admission_(admission),
+        admission_(kind == CallKind::kUrgent ? nullptr : admission),
         caller_(caller),
-        is_counted_(admission == nullptr && runner.Enter()) {
-    if (is_counted_ || admission != nullptr) {
+        is_counted_(admission_ == nullptr && runner.Enter()) {
+    ticket_.kind = kind;
+    if (is_counted_ || admission_ != nullptr) {
       StartRead(&request_bytes_);
     } else {
       Finish(ToGrpc(CallRunner::TooManyCalls()));
@@ -95,5 +97,17 @@ class BidiStream final : public Rpc::StreamReactor {
   grpc::ByteBuffer request_bytes_;
   grpc::ByteBuffer response_bytes_;
 };
+
+// Returns an rpc whose streams are BidiStreams.
+template <typename Request, typename Response>
+Rpc BidiRpc(std::string path, Role role, CallKind kind, CallRunner& runner,
+            const asio::any_io_executor& executor,
+            const typename BidiStream<Request, Response>::Handler& handler) {
+  const Rpc::Stream open = [=, &runner](auto& caller, CallRules& rules) {
+    return new BidiStream<Request, Response>(runner, executor, handler, kind, rules.admission,
+                                             &caller);
+  };
+  return {std::move(path), role, kind, open};
+}
 
 }  // namespace tinykv

@@ -79,12 +79,15 @@ class CallRunner {
   asio::awaitable<void> Handle(const Handler<Request, Response>& handler, UnaryCall& call) {
     Running running{.runner = *this, .call = call};
     Request request;
-    if (absl::Status parsed = call.Parse(request); !parsed.ok()) {
+    absl::Status parsed = call.Parse(request);
+    if (parsed.ok() && !call.TryEnter(request)) parsed = co_await call.AwaitStart(request);
+    if (!parsed.ok()) {
       running.status = std::move(parsed);
       co_return;
     }
     const absl::StatusOr<Response> result = co_await WithoutExceptions(handler(request));
     running.status = result.status();
+    call.NoteAnswer(result.ok());
     if (result.ok()) call.SetResponse(*result);
   }
 

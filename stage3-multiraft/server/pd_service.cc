@@ -55,35 +55,32 @@ Answer<std::optional<pdpb::QueryRegionResponse>> QueryRegions(
 
 void InstallPd(Server& server, scheduler::Scheduler& scheduler, CallRunner& runner,
                Executor& actor) {
-  const auto add = [&](const char* name, Role role, auto serve) {
-    server.AddRpc({Concat("/pdpb.PD/", name), role, std::move(serve)});
+  const auto add = [&](const char* name, Role role, CallKind kind, auto serve) {
+    server.AddRpc({Concat("/pdpb.PD/", name), role, kind, std::move(serve)});
   };
   const auto waiting = [&](RegionFinder find) {
     return runner.Unary<GetRegionRequest, GetRegionResponse>(
         [&, find](const auto& request) { return WaitForRegion(scheduler, actor, find, request); });
   };
   using enum Role;
-  add("GetMembers", kRead, ServeMembers(scheduler, runner));
-  add("Tso", kRead, Rpc::Stream([&](grpc::CallbackServerContext& caller, CallRules& rules) {
-        return new BidiStream<schedulerpb::TsoRequest, schedulerpb::TsoResponse>(
-            runner, InlineExecutor(),
-            [&](const auto& request) { return SayingNotLeader(scheduler.Tso(request)); },
-            rules.admission, &caller);
-      }));
-  add("IsBootstrapped", kRead, runner.AtLeader(scheduler, scheduler::IsBootstrapped));
-  add("GetStore", kRead, runner.AtLeader(scheduler, scheduler::GetPdStore));
-  add("GetAllStores", kRead, runner.AtLeader(scheduler, scheduler::GetAllPdStores));
-  add("GetRegion", kRead, waiting(scheduler::GetRegion));
-  add("GetPrevRegion", kRead, waiting(scheduler::GetPrevRegion));
-  add("GetRegionByID", kRead, runner.AtLeader(scheduler, scheduler::GetRegionByID));
-  add("ScanRegions", kRead, runner.AtLeader(scheduler, scheduler::ScanPdRegions));
-  add("QueryRegion", kRead, Rpc::Stream([&](auto&, auto&) {
-        return new BidiStream<pdpb::QueryRegionRequest, pdpb::QueryRegionResponse>(
-            runner, runner.actor(),
-            [&](const auto& request) { return SayingNotLeader(QueryRegions(scheduler, request)); });
-      }));
-  add("GetGCSafePoint", kRead, runner.AtLeader(scheduler, scheduler::GetGCSafePoint));
-  add("UpdateGCSafePoint", kAdmin, runner.AtLeader(scheduler, scheduler::UpdateGCSafePoint));
+  using enum CallKind;
+  add("GetMembers", kRead, kUrgent, ServeMembers(scheduler, runner));
+  server.AddRpc(BidiRpc<schedulerpb::TsoRequest, schedulerpb::TsoResponse>(
+      "/pdpb.PD/Tso", kRead, kTimestamp, runner, InlineExecutor(),
+      [&](const auto& request) { return SayingNotLeader(scheduler.Tso(request)); }));
+  add("IsBootstrapped", kRead, kUrgent, runner.AtLeader(scheduler, scheduler::IsBootstrapped));
+  add("GetStore", kRead, kUrgent, runner.AtLeader(scheduler, scheduler::GetPdStore));
+  add("GetAllStores", kRead, kUrgent, runner.AtLeader(scheduler, scheduler::GetAllPdStores));
+  add("GetRegion", kRead, kUrgent, waiting(scheduler::GetRegion));
+  add("GetPrevRegion", kRead, kUrgent, waiting(scheduler::GetPrevRegion));
+  add("GetRegionByID", kRead, kUrgent, runner.AtLeader(scheduler, scheduler::GetRegionByID));
+  add("ScanRegions", kRead, kUrgent, runner.AtLeader(scheduler, scheduler::ScanPdRegions));
+  server.AddRpc(BidiRpc<pdpb::QueryRegionRequest, pdpb::QueryRegionResponse>(
+      "/pdpb.PD/QueryRegion", kRead, kUrgent, runner, runner.actor(),
+      [&](const auto& request) { return SayingNotLeader(QueryRegions(scheduler, request)); }));
+  add("GetGCSafePoint", kRead, kUrgent, runner.AtLeader(scheduler, scheduler::GetGCSafePoint));
+  add("UpdateGCSafePoint", kAdmin, kUrgent,
+      runner.AtLeader(scheduler, scheduler::UpdateGCSafePoint));
 }
 
 }  // namespace tinykv

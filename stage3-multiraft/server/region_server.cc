@@ -98,7 +98,7 @@ Rpc SchedulerFinder(const SchedulerConnection& scheduler) {
     call.SetResponse(scheduler.LastAnswer());
     call.Finish(parsed);
   };
-  return {"/schedulerpb.Scheduler/GetMembers", Role::kRead, serve};
+  return {"/schedulerpb.Scheduler/GetMembers", Role::kRead, CallKind::kUrgent, serve};
 }
 
 }  // namespace

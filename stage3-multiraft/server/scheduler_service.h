@@ -15,8 +15,7 @@ namespace tinykv {
 void InstallScheduler(Server& server, scheduler::Scheduler& scheduler, Storage& records,
                       CallRunner& runner, const scheduler::SafePointOfLeader& ask_leader = nullptr);
 
-// Return the rpcs Tso and GetMembers, which other services have, too.
-Rpc::Stream ServeTimestamps(scheduler::Scheduler& scheduler, CallRunner& runner);
+// Returns the rpc GetMembers, which other services have, too.
 Rpc::Unary ServeMembers(scheduler::Scheduler& scheduler, CallRunner& runner);
 
 }  // namespace tinykv

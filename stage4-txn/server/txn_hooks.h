@@ -47,9 +47,9 @@ class TxnHooks {
     Server& server = parts_.store.server;
     AddTxnCalls(server.handlers(), targets);
     const std::string reason = "the course has no pessimistic locks";
-    server.AddRpc(
-        {"/tinykvpb.TinyKv/KvLock", Role::kWrite, server.runner().Refuse("KvLock", reason)});
-    server.AddRpc({"/tinykvpb.TinyKv/KvLockWaits", Role::kRead,
+    server.AddRpc({"/tinykvpb.TinyKv/KvLock", Role::kWrite, CallKind::kLocking,
+                   server.runner().Refuse("KvLock", reason)});
+    server.AddRpc({"/tinykvpb.TinyKv/KvLockWaits", Role::kRead, CallKind::kUrgent,
                    server.runner().Refuse("KvLockWaits", reason)});
     auto raw = std::make_shared<RawAccess>(parts_.raw);
     raw->AddTinyKvCalls(server.handlers());

@@ -23,6 +23,18 @@ namespace tinykv {
 class Metrics;
 class RequestGate;
 
+// CallKind says how a call waits during an overload. Each rpc names its kind.
+enum class CallKind {
+  // It never waits, because others depend on it: it ends a transaction, keeps its locks alive,
+  // finds a region, or comes from a server or an operator.
+  kUrgent,
+  kReading,
+  kWriting,
+  kLocking,  // It may wait for another transaction, so its time says nothing about the load.
+  kTimestamp,
+  kBatch,  // Each call in this stream has its own kind.
+};
+
 class Admission {
  public:
   // A Ticket follows one request, from TryEnter() until gRPC has sent the response.
@@ -41,9 +53,9 @@ class Admission {
       if (owner != nullptr) std::exchange(owner, nullptr)->Leave(*this);
     }
 
-    // Only the Admission uses these members.
+    CallKind kind = CallKind::kUrgent;  // The call sets this before TryEnter().
+    // Only the Admission uses the remaining members.
     Admission* owner = nullptr;
-    int kind = 0;
     bool has_place = false;
     bool is_timed = false;
     Duration since = {};

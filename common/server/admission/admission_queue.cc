@@ -151,6 +151,7 @@ AdmissionQueue::Waiter AdmissionQueue::Remove(Flows::iterator flow,
 void AdmissionQueue::Start(uint64_t count) {
   while (count > 0) {
     Waiter next;
+    bool is_late = false;  // Its wait may be shorter than a tick.
     {
       MutexLock lock(mutex_);
       if (flows_.empty() || running_ >= limit_) return;
@@ -159,11 +160,15 @@ void AdmissionQueue::Start(uint64_t count) {
       const auto flow = flows_.insert(std::move(first));
       flow_of_[flow->second.connection] = flow;
       next = Remove(flow, flow->second.waiters.begin());
-      ++started_;
+      is_late = clock_.Now() - next.arrival > next.wait_max;
+      if (is_late) next.place = Place::kNone;
+      started_ += is_late ? 0 : 1;
       if (next.place != Place::kNone) TakePlace();
       if (next.place == Place::kBooked) bookings_.push_back(clock_.Now());
     }
-    if (next.done(Verdict::kStart)) {
+    if (is_late) {
+      Refuse(std::move(next));
+    } else if (next.done(Verdict::kStart)) {
       --count;
     } else if (next.place == Place::kOwn || (next.place == Place::kBooked && UseBooking())) {
       --running_;
@@ -205,7 +210,8 @@ bool AdmissionQueue::Tick() {
     }
     EndOldBookings(now);
     // The running requests may wait for one region that has no majority. Others must get a chance.
-    if (IsStalled(now) && longest > kLongWait && now - widened_at_ > kStallTime) {
+    const Duration unchanged = now - std::max(progress_at_.load(), widened_at_);
+    if (unchanged > options_.widening_time && longest > kLongWait) {
       widened_at_ = now;
       SetLimit(static_cast<double>(running_) + kLimitMin);
     }

@@ -35,6 +35,8 @@ class AdmissionQueue {
     Duration target = {};  // for the time from the start of a request to its end
     uint64_t first_limit = 0;
     uint64_t limit_max = 0;
+    // If no request has succeeded for this long, the limit rises, so that others get a chance.
+    Duration widening_time = std::chrono::seconds(1);
   };
 
   enum class Verdict {
@@ -74,6 +76,7 @@ class AdmissionQueue {
   // `clock` must outlive the queue.
   AdmissionQueue(const Options& options, const Clock& clock);
 
+  Duration target() const { return options_.target; }
   // Returns whether a new request may start without Wait().
   bool HasRoom() const { return waiting_ == 0 && running_ < limit_; }
   // Counts a request as running, even above the limit.

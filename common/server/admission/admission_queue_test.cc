@@ -107,6 +107,15 @@ TEST_F(AdmissionQueueTest, ARequestWithoutACallerTakesNoPlace) {
   EXPECT_FALSE(queue_.HasRoom());
 }
 
+TEST_F(AdmissionQueueTest, ARequestIsNotStartedAfterItsLongestWait) {
+  Fill();
+  Wait("a", {.wait_max = milliseconds(10)});
+  Wait("b");
+  clock_.Advance(milliseconds(20));
+  queue_.Leave(std::nullopt);
+  EXPECT_EQ(ends_, (std::vector<std::string>{"a overloaded", "b"}));
+}
+
 TEST_F(AdmissionQueueTest, AFullQueueRefusesTheGreediestConnection) {
   Fill();
   for (const uint64_t number : {1, 2, 3}) Wait("g" + std::to_string(number), {.number = number});

@@ -30,11 +30,11 @@ LoadService::LoadService(const SchedulerHooks::Parts& parts, const ServerConfig&
                          Executor& actor, ranges::ClusterCaller& caller)
     : parts_(parts), actor_(actor), caller_(caller) {
   const auto report = [this](const loadpb::ReportRequest& request) { return Report(request); };
-  parts.server.AddRpc({"/loadpb.Dashboard/Report", Role::kStore,
+  parts.server.AddRpc({"/loadpb.Dashboard/Report", Role::kStore, CallKind::kUrgent,
                        parts.runner.Unary<loadpb::ReportRequest, loadpb::ReportResponse>(report)});
   loadpb::FindPageResponse page;
   page.set_address(PageAddressOf(config));
-  parts.server.AddRpc({kFindPagePath, Role::kRead, [page](UnaryCall& call) {
+  parts.server.AddRpc({kFindPagePath, Role::kRead, CallKind::kUrgent, [page](UnaryCall& call) {
                          call.SetResponse(page);
                          call.Finish(absl::OkStatus());
                        }});

@@ -142,7 +142,7 @@ Answer<schedulerpb::GetOperatorResponse> GetPdOperator(
 template <typename Request, typename Response>
 void AddForAdmins(const SchedulerParts& parts, const char* name,
                   Answer<Response> (*serve)(SchedulerParts, const Request&)) {
-  parts.server.AddRpc({Concat("/pdpb.PD/", name), Role::kAdmin,
+  parts.server.AddRpc({Concat("/pdpb.PD/", name), Role::kAdmin, CallKind::kUrgent,
                        parts.runner.Unary<Request, Response>(std::bind_front(serve, parts))});
 }
 
@@ -152,14 +152,15 @@ void InstallPlacement(const SchedulerParts& parts) {
   AddForAdmins(parts, "SplitRegions", SplitRegions);
   AddForAdmins(parts, "ScatterRegion", ScatterRegions);
   AddForAdmins(parts, "SplitAndScatterRegions", SplitAndScatter);
-  parts.server.AddRpc(
-      {"/pdpb.PD/GetOperator", Role::kRead, parts.runner.AtLeader(parts.scheduler, GetPdOperator)});
+  parts.server.AddRpc({"/pdpb.PD/GetOperator", Role::kRead, CallKind::kUrgent,
+                       parts.runner.AtLeader(parts.scheduler, GetPdOperator)});
   // A new client asks here whether another service finds regions. After an error, it would try
   // again for 5 s. No call writes to this storage, so the answer is always empty.
-  parts.server.AddRpc({"/meta_storagepb.MetaStorage/Get", Role::kRead, [](UnaryCall& call) {
-                         call.SetResponse(rangepb::PlainResponse());
-                         call.Finish(absl::OkStatus());
-                       }});
+  parts.server.AddRpc(
+      {"/meta_storagepb.MetaStorage/Get", Role::kRead, CallKind::kUrgent, [](UnaryCall& call) {
+         call.SetResponse(rangepb::PlainResponse());
+         call.Finish(absl::OkStatus());
+       }});
 }
 
 }  // namespace tinykv::ranges

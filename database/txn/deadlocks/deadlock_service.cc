@@ -28,7 +28,7 @@ void ServeDeadlocks(Server& server, const Clock& clock, std::function<bool()> is
     call.SetResponse(shared->graph.Update(request, clock.Now()));
     return absl::OkStatus();
   };
-  server.AddRpc({"/lockpb.Deadlocks/Detect", Role::kStore,
+  server.AddRpc({"/lockpb.Deadlocks/Detect", Role::kStore, CallKind::kUrgent,
                  [detect](UnaryCall& call) { call.Finish(detect(call)); }});
 }
 

@@ -50,12 +50,6 @@ public final class Driver {
             ? TiConfiguration.createRawDefault(arguments[1])
             : TiConfiguration.createDefault(arguments[1]);
     settings.setEnableAtomicForCAS(true);
-    // The default time limits are fractions of a second, which a busy machine exceeds.
-    settings.setTimeout(RETRY_MS);
-    settings.setRawKVReadTimeoutInMS(RETRY_MS);
-    settings.setRawKVWriteTimeoutInMS(RETRY_MS);
-    settings.setRawKVBatchReadTimeoutInMS(RETRY_MS);
-    settings.setRawKVBatchWriteTimeoutInMS(RETRY_MS);
     TiSession session = TiSession.create(settings);
     Commands commands = isRaw ? new Raw(session.createRawClient()) : new Txn(session);
 

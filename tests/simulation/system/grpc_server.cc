@@ -60,7 +60,7 @@ class ServedUnary final : public ServerCall, public UnaryCall {
       CallBackAfter(DrawDelay(), [this, &rpc, arrived = std::move(request)] {
         if (!arrived) return Send(grpc::Status::CANCELLED);
         request_bytes_ = ToByteBuffer(*arrived);
-        const absl::Status admitted = Admit(rpc.role);
+        const absl::Status admitted = Admit(rpc.role, rpc.kind);
         admitted.ok() ? std::get<Rpc::Unary>(rpc.serve)(*this) : Finish(admitted);
       });
     });
