@@ -15,8 +15,8 @@ PLAIN = {
     tkv.AsyncLease: [],
     tkv.AsyncQueue: ["scan"],
     tkv.AsyncRawKeys: ["scan"],
-    tkv.AsyncSnapshot: ["scan"],
-    tkv.AsyncTransaction: ["delete", "lock", "put", "scan"],
+    tkv.AsyncSnapshot: ["scan", "scan_keys"],
+    tkv.AsyncTransaction: ["delete", "lock", "put", "scan", "scan_keys"],
 }
 
 

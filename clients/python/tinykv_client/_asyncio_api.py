@@ -86,6 +86,24 @@ class AsyncSnapshot:
         """
         return async_items_of(self._reader.scan(Range.of(start, end, prefix), limit, reverse))
 
+    def scan_keys(
+        self,
+        start: Data | None = None,
+        end: Data | None = None,
+        *,
+        prefix: Data | None = None,
+        limit: int | None = None,
+        reverse: bool = False,
+    ) -> AsyncIterator[bytes]:
+        """Does what scan() does, but returns only the keys, and downloads no values."""
+        return async_items_of(self._reader.scan_keys(Range.of(start, end, prefix), limit, reverse))
+
+    async def count(
+        self, start: Data | None = None, end: Data | None = None, *, prefix: Data | None = None
+    ) -> int:
+        """Returns the number of keys that scan_keys() finds, and takes as long."""
+        return await self._reader.count(Range.of(start, end, prefix))
+
     async def keep(self) -> None:
         """Keeps this data readable for as long as the current data, which is usually 10 minutes.
 

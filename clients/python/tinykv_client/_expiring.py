@@ -8,10 +8,10 @@ from typing import Any
 from ._asyncio_api import AsyncDatabase, AsyncSnapshot, AsyncTransaction, async_items_of
 from ._blocking_api import Database, Snapshot, Transaction, expected, items_of
 from ._keys import Data, Pair, as_bytes, as_key
-from ._reads import Reader
+from ._reads import Converted, Reader
 from ._runner import Runner
 from ._runtime import finish
-from ._timetables import Converted, DueEntries, Entry, Timetable, milliseconds, now_of
+from ._timetables import DueEntries, Entry, Timetable, milliseconds, now_of
 from ._transaction import Txn
 
 _KEYS_PER_SWEEP = 256

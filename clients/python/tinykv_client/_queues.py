@@ -16,10 +16,10 @@ from ._claims import Claim
 from ._errors import Error, JobFinishedError, Refusal, RefusedError
 from ._keys import Data, as_bytes, quote
 from ._moments import time_of
-from ._reads import Reader
+from ._reads import Converted, Reader
 from ._runner import Runner, poll
 from ._runtime import LOGICAL_BITS, finish
-from ._timetables import Converted, DueEntries, Entry, Timetable, milliseconds, now_of
+from ._timetables import DueEntries, Entry, Timetable, milliseconds, now_of
 from ._transaction import Txn
 from ._tuples import pack, split_first
 

@@ -1,8 +1,8 @@
 """Reads keys and ranges at a timestamp."""
 
 import sys
-from collections import deque
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Iterator
+from itertools import islice
 from typing import Protocol
 
 from . import _messages as pb
@@ -14,14 +14,13 @@ from ._job import Job
 from ._keys import Data, KeyDict, Pair, Range, as_key, decode, encode, just_before
 from ._locks import locks_in
 from ._moments import timestamp_at
-from ._regions import Route
 from ._runtime import Runtime
-
-Write = tuple[bytes, bytes | None]  # A value of None deletes the key.
+from ._writes import WritesView
 
 _FIRST_PAGE_PAIRS = 64
 _PAGE_PAIRS_MAX = 4096
 _PAGE_BYTES = 2 << 20
+_MERGED_PAIRS_MAX = 256  # A scan merges the writes of its transaction in parts of this size.
 
 # A read at this timestamp finds the newest version, or the lock of a commit that has begun. A read
 # at the largest one would pass a primary lock, and could then miss what an older snapshot sees.
@@ -36,6 +35,19 @@ class PagesOf[T](Protocol):
 
 
 Pages = PagesOf[Pair]
+
+
+class Converted[T]:
+    """The pages of a scan, with an item in place of each pair. None drops the pair."""
+
+    def __init__(self, pages: Pages, convert: Callable[[bytes, bytes], T | None]) -> None:
+        self._pages = pages
+        self._convert = convert
+
+    async def next_page(self) -> Iterable[T] | None:
+        if (page := await self._pages.next_page()) is None:
+            return None
+        return (item for pair in page if (item := self._convert(*pair)) is not None)
 
 
 async def get_newest(cluster: Cluster, runtime: Runtime, key: Data) -> bytes | None:
@@ -93,8 +105,20 @@ class Reader:
             await send_all(router, job, await split(router, job, sorted(wanted)), read)
         return {key: found[key] for key in wanted if key in found}
 
-    def scan(self, keys: Range, limit: int | None, is_reverse: bool) -> Pages:
-        return Cursor(self, keys, PageSizes(limit), is_reverse, [])
+    def scan(
+        self, keys: Range, limit: int | None, is_reverse: bool, *, key_only: bool = False
+    ) -> Pages:
+        """With `key_only`, the values may be missing."""
+        return Cursor(self, keys, PageSizes(limit), is_reverse, key_only, None)
+
+    def scan_keys(self, keys: Range, limit: int | None, is_reverse: bool) -> PagesOf[bytes]:
+        return Converted(self.scan(keys, limit, is_reverse, key_only=True), lambda key, _: key)
+
+    async def count(self, keys: Range) -> int:
+        pages, count = self.scan(keys, None, False, key_only=True), 0
+        while (page := await pages.next_page()) is not None:
+            count += sum(1 for _ in page)
+        return count
 
     async def keep(self) -> None:
         oldest = await self.cluster.scheduler.keep(self.cluster.job(self.runtime), self.timestamp)
@@ -111,16 +135,17 @@ class Reader:
         await self.cluster.locks.clear_for_read(job, locks, self.timestamp, self._passed)
 
     async def _read_batch(self, job: Job, keys: Keys, found: dict[bytes, bytes]) -> None:
-        while True:
-            request = pb.BatchGetRequest(keys=keys, version=self.timestamp)
+        while keys:
+            request = pb.BatchGetRequest(keys=keys, version=self.timestamp, partial_ok=True)
             self.name_passed_locks(request.context)
             response = await call_for(self.cluster.router, job, pb.KV_BATCH_GET, request, keys)
             pairs, locks = _pairs_and_locks(response.pairs)
             found.update(pairs)
-            if not locks:
-                return job.renew()
-            await self.clear(job, locks)
-            keys = [lock.key for lock in locks]
+            if locks:
+                await self.clear(job, locks)
+            else:
+                job.renew()
+            keys = [lock.key for lock in locks] + keys[len(keys) - response.unread_keys :]
 
 
 def checked_keys(keys: Iterable[Data]) -> list[bytes]:
@@ -168,41 +193,52 @@ class Cursor:
     """Reads a range page by page. Thread-safety: none."""
 
     def __init__(
-        self, reader: Reader, keys: Range, sizes: PageSizes, is_reverse: bool, writes: list[Write]
+        self,
+        reader: Reader,
+        keys: Range,
+        sizes: PageSizes,
+        is_reverse: bool,
+        key_only: bool,
+        writes: WritesView | None,
     ) -> None:
-        """`writes` are those of the transaction in the range, sorted by key."""
         self._reader = reader
         self._rest: Range | None = None if keys.is_empty else keys
         self._sizes = sizes
         self._is_reverse = is_reverse
-        self._writes = deque(reversed(writes) if is_reverse else writes)
+        self._key_only = key_only
+        self._writes = writes
+        self._merged: Iterator[Pair] = iter(())  # the pairs that come before the rest
 
     async def next_page(self) -> list[Pair] | None:
         """Returns None at the end. A page may be empty."""
-        rest = self._rest
-        if rest is None or self._sizes.remaining == 0:
+        rest, sizes = self._rest, self._sizes
+        if page := list(islice(self._merged, min(sizes.remaining, _MERGED_PAIRS_MAX))):
+            return sizes.take(page)
+        if rest is None or sizes.remaining == 0:
             return None
-        page, is_full, route = await self._read(rest)
-        self._sizes.adapt_to(page)
-        if self._is_reverse:
-            edge = page[-1][0] if is_full else decode(route.start)
-            rest = Range(rest.start, edge)
-        else:
-            edge = page[-1][0] + b"\0" if is_full else decode(route.end)
-            rest = Range(edge, rest.end)
-        self._rest = rest if edge and not rest.is_empty else None
-        return self._sizes.take(self._with_writes(page, edge) if self._writes else page)
+        page, edge = await self._read(rest)
+        sizes.adapt_to(page)
+        below, above = Range(rest.start, edge), Range(edge, rest.end)
+        passed, ahead = (above, below) if self._is_reverse else (below, above)
+        self._rest = ahead if edge and not ahead.is_empty else None
+        if self._writes is None:
+            return sizes.take(page)
+        self._merged = self._writes.merge(page, passed if self._rest else rest, self._is_reverse)
+        return []
 
-    async def _read(self, rest: Range) -> tuple[list[Pair], bool, Route]:
-        """Returns pairs of one region, whether it may have more, and that region."""
+    async def _read(self, rest: Range) -> tuple[list[Pair], bytes]:
+        """Returns pairs of one region, and the key at which the scan continues, if any."""
         reader, sizes = self._reader, self._sizes
         job = reader.cluster.job(reader.runtime)
+        written = self._writes.count_in(rest) if self._writes else 0
         request = pb.ScanRequest(
             start_key=rest.start,
             end_key=rest.end,
             reverse=self._is_reverse,
             version=reader.timestamp,
-            limit=min(sizes.pairs, sizes.remaining + len(self._writes)),
+            limit=min(sizes.pairs, sizes.remaining + written),
+            partial_ok=True,
+            key_only=self._key_only,
         )
         bound = encode(rest.start)
         if self._is_reverse:
@@ -221,15 +257,10 @@ class Cursor:
                 request.limit = sizes.pairs = max(request.limit // 8, 1)
                 continue
             if not locks:
-                return page, len(page) == request.limit, route
+                break
             await reader.clear(job, locks)
-
-    def _with_writes(self, page: list[Pair], edge: bytes) -> list[Pair]:
-        """Applies the writes that come before the rest of the range, which begins at `edge`."""
-        pairs: dict[bytes, bytes | None] = dict(page)
-        writes = self._writes
-        while writes and (self._rest is None or (writes[0][0] >= edge) == self._is_reverse):
-            key, value = writes.popleft()
-            pairs[key] = value
-        merged = [(key, value) for key, value in pairs.items() if value is not None]
-        return sorted(merged, reverse=self._is_reverse)
+        if response.resume_key:
+            return page, response.resume_key
+        if len(page) == request.limit:
+            return page, page[-1][0] if self._is_reverse else page[-1][0] + b"\0"
+        return page, decode(route.start if self._is_reverse else route.end)

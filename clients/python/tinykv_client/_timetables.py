@@ -8,7 +8,7 @@ key, so snapshot isolation is enough to keep the index exact. Applications have 
 this format must never change.
 """
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from dataclasses import dataclass
 from functools import lru_cache
 from weakref import WeakKeyDictionary
@@ -16,7 +16,7 @@ from weakref import WeakKeyDictionary
 from ._cluster import Cluster, checked_seconds
 from ._heads import Head
 from ._keys import Data, Range, as_bytes, as_key
-from ._reads import Pages, Reader
+from ._reads import Converted, Reader
 from ._runtime import LOGICAL_BITS
 from ._transaction import DEFAULT_LOCK_WAIT, Txn
 from ._tuples import pack, split_first
@@ -124,16 +124,3 @@ class DueEntries:
         if self.memory.head.timestamp < txn.timestamp:
             self.memory.head = self._head
         return list(self._head.keys[:count])
-
-
-class Converted[T]:
-    """The pages of a scan, with an item in place of each pair. None drops the pair."""
-
-    def __init__(self, pages: Pages, convert: Callable[[bytes, bytes], T | None]) -> None:
-        self._pages = pages
-        self._convert = convert
-
-    async def next_page(self) -> Iterable[T] | None:
-        if (page := await self._pages.next_page()) is None:
-            return None
-        return (item for pair in page if (item := self._convert(*pair)) is not None)

@@ -3,10 +3,9 @@
 import re
 import threading
 import time
-from bisect import bisect_left
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from functools import partial
-from itertools import count, islice
+from itertools import count
 
 from . import _messages as pb
 from ._attempts import ATTEMPTS, Attempt, note_reads, separate_write
@@ -30,6 +29,7 @@ from ._reads import Cursor, Pages, PageSizes, Reader, checked_keys
 from ._router import SeveralRegions
 from ._runtime import Runtime
 from ._serializable import Reservation, merged
+from ._writes import WriteBuffer
 
 DEFAULT_LOCK_WAIT = 10.0
 
@@ -61,8 +61,8 @@ class Txn(Reader):
         self.nested_in = ATTEMPTS.get()  # The functions of these attempts have begun it.
         self.attempt: Attempt | None = None  # run() has begun it for this one.
         self._conflict: ConflictError | None = None  # The commit will raise this.
-        self._values: dict[bytes, bytes | None] = {}
-        self._sorted_keys: list[bytes] = []  # has the oldest keys of _values
+        self._buffer = WriteBuffer()
+        self._values = self._buffer.values
         self._locked: set[bytes] = set()  # The commit checks these keys, even without a value.
         # The keys with a pessimistic lock have had this value since this timestamp or longer.
         self._newest: dict[bytes, tuple[bytes | None, int]] = {}
@@ -115,27 +115,23 @@ class Txn(Reader):
         found = own | await self.read_keys(others)
         return KeyDict({key: value for key in wanted if (value := found.get(key)) is not None})
 
-    def scan(self, keys: Range, limit: int | None, is_reverse: bool) -> Pages:
+    def scan(
+        self, keys: Range, limit: int | None, is_reverse: bool, *, key_only: bool = False
+    ) -> Pages:
         self.check_open()
-        known = self._sorted_keys
-        if new := list(islice(reversed(self._values), len(self._values) - len(known))):
-            known += new
-            known.sort()
-        end = bisect_left(known, keys.end) if keys.end else len(known)
-        writes = [(key, self._values[key]) for key in known[bisect_left(known, keys.start) : end]]
         sizes = PageSizes(limit)
-        cursor = Cursor(self, keys, sizes, is_reverse, writes)
+        cursor = Cursor(self, keys, sizes, is_reverse, key_only, self._buffer.view())
         if not self.is_serializable:
             return cursor
         return _RecordedScan(self, cursor, keys, sizes, is_reverse)
 
     def put(self, key: Data, value: Data) -> None:
         self.check_open()
-        self._values[as_key(key)] = as_bytes(value)
+        self._buffer.write(as_key(key), as_bytes(value))
 
     def delete(self, key: Data) -> None:
         self.check_open()
-        self._values[as_key(key)] = None
+        self._buffer.write(as_key(key), None)
 
     async def delete_range(self, start: Data | None, end: Data | None, prefix: Data | None) -> None:
         bounds, keys = Range.of(start, end, None), Range.of(start, end, prefix)
@@ -145,13 +141,14 @@ class Txn(Reader):
             )
         if bounds.is_empty and bounds.start != bounds.end:
             raise ValueError(f"start {quote(bounds.start)} comes after end {quote(bounds.end)}")
-        pages = self.scan(keys, None, False)
+        pages = self.scan_keys(keys, None, False)
         # get_for_update() may have found keys that the snapshot lacks.
         found = [key for key in self._newest if key in keys]
         while (page := await pages.next_page()) is not None:
-            found += (key for key, _ in page)
+            found += page
         self.check_open()
-        self._values.update(dict.fromkeys(found))
+        for key in found:
+            self._buffer.write(key, None)
 
     async def add(self, key: Data, amount: int, wait: float) -> int:
         if isinstance(amount, bool) or not isinstance(amount, int):
