@@ -38,6 +38,7 @@
 #include "stage4-txn/txn/extras/leader_writes.h"
 #include "stage4-txn/txn/extras/lock_extension.h"
 #include "stage4-txn/txn/extras/one_phase.h"
+#include "stage4-txn/txn/extras/outer_latches.h"
 #include "stage4-txn/txn/extras/pending_commits.h"
 #include "stage4-txn/txn/extras/prewrite_rules.h"
 #include "stage4-txn/txn/extras/primary_status.h"
@@ -191,6 +192,8 @@ class TxnHandlers final {
   }
   // Lets prewrites save seeks. This has the same requirements.
   void set_prewrite_view(PrewriteView view) { prewrite_view_ = std::move(view); }
+  // Only a store with a LockExtension uses these latches.
+  OuterLatches& outer_latches() { return outer_latches_; }
   LeaderWrites& leader_writes() { return leader_writes_; }
   PendingCommits& pending_one_phase_commits() { return commits_; }
 
@@ -244,6 +247,7 @@ class TxnHandlers final {
   LeaderWrites leader_writes_;
   CollectedStorage collected_;
   PendingCommits commits_{executor_};
+  OuterLatches outer_latches_{executor_};
   Latches latches_{executor_};
   const std::unique_ptr<LockExtension> locks_;               // may be null
   AsyncExtension* async_extension_ = nullptr;                // may be null

@@ -19,6 +19,8 @@ using LockRequest = lockpb::PessimisticLockRequest;
 constexpr int64_t kWaitMillisMax = 1000;
 // A waiting request notices within this time that its region has split or has another leader.
 constexpr Duration kRegionCheckInterval = std::chrono::milliseconds(200);
+// A queue may move faster than it seems to. So a pause is at most this multiple of the wait so far.
+constexpr int kPausePerWaitMax = 4;
 constexpr size_t kTagBytesMax = 256;
 // With more bytes of values, a request of TinyKV's protocol leaves its other keys to the next one.
 constexpr size_t kLockedValueBytesMax = 1 << 20;
@@ -83,10 +85,23 @@ class Locker {
   }
 
   // Gets a ticket without an attempt, if the queues show that it would be blocked.
-  bool JoinIfOwned() {
-    if (is_passable_) ticket_ = waits_.JoinIfOwned(NewWish());
+  absl::Status JoinIfOwned() {
+    if (!is_forced_) return absl::OkStatus();
+    TKV_ASSIGN_OR_RETURN(ticket_, waits_.JoinIfOwned(NewWish(keys_.front())));
     has_waited_ = has_waited_ || ticket_.has_value();
-    return ticket_.has_value();
+    return absl::OkStatus();
+  }
+
+  // Answers a request that may wait no longer, if the queues show that it would be blocked.
+  bool Dismiss(Duration now, kvextpb::LockResponse& answer) const {
+    const std::optional<LockWaits::Advice> advice = waits_.Advise(keys_, start_);
+    if (!advice) return false;
+    answer.set_held_by(advice->owner);
+    // A transaction with locks must stay where the deadlock detector sees it.
+    if (!is_first_lock_) return true;
+    const Duration pause = std::min(advice->pause, kPausePerWaitMax * (now - since_));
+    answer.set_pause_ms(static_cast<uint32_t>(pause / std::chrono::milliseconds(1)));
+    return true;
   }
 
   void Fail(lockpb::KeyError error) {
@@ -101,6 +116,8 @@ class Locker {
   }
 
   std::optional<LockWaits::Ticket> TakeTicket() { return std::exchange(ticket_, std::nullopt); }
+  bool has_ticket() const { return ticket_.has_value(); }
+  bool has_waited() const { return has_waited_; }
   const std::vector<std::string>& keys() const { return keys_; }
   // Returns whether the last attempt has met a lock of its own transaction.
   bool renews() const { return renews_; }
@@ -127,16 +144,16 @@ class Locker {
       return absl::OkStatus();
     }
     if (lock) awaited_ = key;
-    LockWaits::Wish wish = NewWish();
-    wish.key = key;
+    LockWaits::Wish wish = NewWish(key);
     wish.owner = lock ? lock->start : 0;
     TKV_ASSIGN_OR_RETURN(ticket_, waits_.Join(std::move(wish), keys_));
     has_waited_ = true;
     return absl::OkStatus();
   }
 
-  LockWaits::Wish NewWish() const {
-    return {.start = start_,
+  LockWaits::Wish NewWish(const std::string& key) const {
+    return {.key = key,
+            .start = start_,
             .is_first_lock = is_first_lock_,
             .tag = AdditionsOf(request_.context()).resource_group_tag().substr(0, kTagBytesMax),
             .since = since_,
@@ -253,11 +270,11 @@ PessimisticLocks::Answer<lockpb::PessimisticLockResponse> PessimisticLocks::Lock
   if (reserver != 0) {
     co_return ServerIsBusy(Concat("transaction ", reserver, " has reserved one of the keys"));
   }
-  co_return co_await WaitAndLock(request, nullptr);
+  co_return co_await WaitAndLock(request, nullptr, nullptr);
 }
 
 PessimisticLocks::Answer<lockpb::PessimisticLockResponse> PessimisticLocks::WaitAndLock(
-    const LockRequest& request, const kvextpb::LockRequest* own) {
+    const LockRequest& request, const kvextpb::LockRequest* own, kvextpb::LockResponse* dismissal) {
   const Clock& clock = environment_.clock;
   const Duration since = clock.Now();
   const Duration deadline = since + WaitTimeOf(request);
@@ -286,12 +303,19 @@ PessimisticLocks::Answer<lockpb::PessimisticLockResponse> PessimisticLocks::Wait
   const kvrpcpb::Context context = handlers_.ContextForReadAt(request.context(), newest);
   absl::Status status;
   while (status.ok()) {
-    if (clock.Now() >= deadline || !locker.JoinIfOwned()) {
-      status = co_await runner.Run(context, locker.keys(), decide);
+    const bool may_wait = clock.Now() < deadline;
+    if (!may_wait && dismissal != nullptr && locker.Dismiss(clock.Now(), *dismissal)) break;
+    if (may_wait) status = locker.JoinIfOwned();
+    if (status.ok() && !locker.has_ticket()) {
+      // A request that was woken has its turn, so it does not queue behind other requests again.
+      std::vector<std::string> outer_keys;
+      if (!may_wait || !locker.has_waited()) outer_keys = locker.keys();
+      auto attempt = runner.Run(context, locker.keys(), decide);
+      status = co_await handlers_.outer_latches().Run(std::move(outer_keys), std::move(attempt));
     }
     const std::optional<LockWaits::Ticket> ticket = locker.TakeTicket();
     if (!ticket) break;
-    if (status.ok()) status = co_await AwaitTurn(request.context(), *ticket, deadline);
+    if (status.ok()) status = co_await AwaitTurn(context, *ticket, deadline);
     if (std::optional<lockpb::Deadlock> deadlock = waits_->Leave(*ticket)) {
       deadlock->set_deadlock_key_hash(KeyHash(deadlock->deadlock_key()));
       lockpb::KeyError error;

@@ -1,11 +1,13 @@
 #include "database/txn/locks/lock_waits.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "common/base/limit.h"
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "common/storage/region_error.h"
+#include "common/storage/timestamp.h"
 
 namespace tinykv::txn {
 namespace {
@@ -16,6 +18,12 @@ constexpr Duration kTimerStep = std::chrono::milliseconds(10);
 constexpr Limit<size_t> kSentBackMax = {"waiters that were sent back", 4096};
 // A larger request gets turns only at keys that have a queue.
 constexpr size_t kKeptKeysMax = 64;
+// An owner counts as alive for this long after it has got its key, and after each check.
+constexpr Duration kOwnerCheckInterval = std::chrono::milliseconds(200);
+// This many requests stay in a queue and keep its key busy, while later ones pause.
+constexpr size_t kStayingRequests = 16;
+// A refused request is repeated unchanged, so a longer pause would use up the life of its lock.
+constexpr Duration kRefusalPauseMax = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -53,21 +61,42 @@ absl::StatusOr<LockWaits::Ticket> LockWaits::Join(Wish wish, const KeyList& keys
   return ticket;
 }
 
-std::optional<LockWaits::Ticket> LockWaits::JoinIfOwned(Wish wish) {
+absl::StatusOr<std::optional<LockWaits::Ticket>> LockWaits::JoinIfOwned(Wish wish) {
   if (IsIdle()) return std::nullopt;
-  absl::StatusOr<Ticket> ticket;
+  Ticket ticket = 0;
   {
     MutexLock lock(mutex_);
-    const auto queue = FindOwned(wish);
+    auto queue = FindOwned(wish);
+    if (queue == queues_.end()) queue = FindOwned({&wish.key, 1}, wish.start);
     if (queue == queues_.end()) return std::nullopt;
     wish.key = queue->first;
     wish.owner = queue->second.owner;
-    ticket = Enqueue(wish);
+    TKV_ASSIGN_OR_RETURN(ticket, Enqueue(wish));
   }
-  if (!ticket.ok()) return std::nullopt;  // Join() reports this if the key is really locked.
   if (note_) note_(wish.key);
-  EndTurns(*wish.passable, wish.start);
-  return *ticket;
+  if (wish.passable != nullptr) EndTurns(*wish.passable, wish.start);
+  return ticket;
+}
+
+std::optional<LockWaits::Advice> LockWaits::Advise(const KeyList& keys, uint64_t start) {
+  if (IsIdle()) return std::nullopt;
+  MutexLock lock(mutex_);
+  const auto at = FindOwned(keys, start);
+  if (at == queues_.end()) return std::nullopt;
+  Queue& queue = at->second;
+  const Duration now = clock_.Now();
+  if (now < queue.next_check) return Advice{.owner = queue.owner, .pause = PauseFor(queue, start)};
+  queue.next_check = now + kOwnerCheckInterval;
+  return std::nullopt;
+}
+
+// Transactions get a key in the order of their start timestamps. If they arrive as fast as they
+// leave, one that has begun a second after another one also gets the key a second later.
+Duration LockWaits::PauseFor(const Queue& queue, uint64_t start) {
+  if (queue.order.size() < kStayingRequests) return {};
+  const uint64_t last_staying = std::next(queue.order.begin(), kStayingRequests - 1)->first;
+  return std::chrono::milliseconds(MillisecondsOf(std::max(start, last_staying)) -
+                                   MillisecondsOf(last_staying));
 }
 
 absl::StatusOr<LockWaits::Ticket> LockWaits::Enqueue(Wish wish) {
@@ -77,8 +106,10 @@ absl::StatusOr<LockWaits::Ticket> LockWaits::Enqueue(Wish wish) {
   const auto at = queues_.try_emplace(wish.key).first;
   Queue& queue = at->second;
   if (2 * queue.order.size() >= waiters_max_) {
+    const Duration pause = std::min(PauseFor(queue, wish.start), kRefusalPauseMax);
     return ServerIsOverloaded(
-        Concat(queue.order.size(), " requests wait for the lock of key ", Quote(wish.key)));
+        Concat(queue.order.size(), " requests wait for the lock of key ", Quote(wish.key)),
+        std::chrono::duration_cast<std::chrono::milliseconds>(pause));
   }
   const Ticket ticket = ++last_id_;
   queue.owner = wish.owner;
@@ -88,14 +119,19 @@ absl::StatusOr<LockWaits::Ticket> LockWaits::Enqueue(Wish wish) {
   return ticket;
 }
 
-LockWaits::Queues::iterator LockWaits::FindOwned(const Wish& wish) {
-  if (wish.passable == nullptr || clock_.Now() - wish.since >= kPassingTime) return queues_.end();
-  for (const std::string& key : *wish.passable) {
+LockWaits::Queues::iterator LockWaits::FindOwned(std::span<const std::string> keys,
+                                                 uint64_t start) {
+  for (const std::string& key : keys) {
     const auto queue = queues_.find(key);
     if (queue == queues_.end()) continue;
-    if (queue->second.owner != 0 && queue->second.owner != wish.start) return queue;
+    if (queue->second.owner != 0 && queue->second.owner != start) return queue;
   }
   return queues_.end();
+}
+
+LockWaits::Queues::iterator LockWaits::FindOwned(const Wish& wish) {
+  if (wish.passable == nullptr || clock_.Now() - wish.since >= kPassingTime) return queues_.end();
+  return FindOwned(*wish.passable, wish.start);
 }
 
 void LockWaits::PassBlocked(Queue& queue) {
@@ -114,6 +150,7 @@ void LockWaits::SetOwner(const std::string& key, uint64_t owner) {
   const auto queue = queues_.find(key);
   if (queue == queues_.end() || queue->second.owner == owner) return;
   queue->second.owner = owner;
+  queue->second.next_check = clock_.Now() + kOwnerCheckInterval;
   Settle(queue);
 }
 

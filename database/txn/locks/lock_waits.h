@@ -9,6 +9,9 @@
 // while another of its keys has an owner. It moves to that queue, and the next request gets the
 // free key.
 //
+// A queue knows the owner of its key. So further requests join it and leave it without the latch,
+// which the owner needs, and only a few of them find out whether the owner is still alive.
+//
 // Thread-safety: safe. A std::shared_ptr must own the object, because timers may outlive it.
 #pragma once
 
@@ -21,6 +24,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -64,6 +68,12 @@ class LockWaits : public std::enable_shared_from_this<LockWaits> {
     const KeyList* passable = nullptr;
   };
 
+  // Advice is the answer to a request whose time to wait is over.
+  struct Advice {
+    uint64_t owner = 0;
+    Duration pause = {};  // Older transactions will probably need the key for this long.
+  };
+
   // `executor` and `clock` must outlive this object. One key may have half of `waiters_max`.
   LockWaits(Executor& executor, const Clock& clock, DetectDeadlocks detect, size_t waiters_max,
             NoteContention note = nullptr)
@@ -92,9 +102,12 @@ class LockWaits : public std::enable_shared_from_this<LockWaits> {
   // transaction instead. So the keys are kept only for a transaction that has come back before.
   void ExpectAgain(const KeyList& keys, uint64_t start);
 
-  // Does what Join() does if one of the passable keys is known to have another owner. This needs no
-  // latches, for which the request would wait while it holds those of its free keys.
-  std::optional<Ticket> JoinIfOwned(Wish wish);
+  // Does what Join() does, without latches, if the key of `wish` or one of its passable keys is
+  // known to have another owner.
+  absl::StatusOr<std::optional<Ticket>> JoinIfOwned(Wish wish);
+  // Returns the first other owner of one of `keys`. Returns nothing if none is known, or if it is
+  // time to find out whether that owner is alive. The caller must then do this.
+  std::optional<Advice> Advise(const KeyList& keys, uint64_t start);
 
   // Waits until the request is woken, and returns true. Returns false after `timeout`.
   asio::awaitable<bool> Wait(Ticket ticket, Duration timeout);
@@ -131,10 +144,14 @@ class LockWaits : public std::enable_shared_from_this<LockWaits> {
   // A queue exists while it has waiters or a turn. It has either an owner or a turn.
   struct Queue {
     uint64_t owner = 0;
+    Duration next_check = {};  // The owner counts as alive until this time.
     Turn turn = {};
     std::set<std::pair<uint64_t, Ticket>> order = {};  // by start timestamp
   };
   using Queues = std::map<std::string, Queue>;
+
+  // Returns for how long the transaction `start` may stay away from `queue`.
+  static Duration PauseFor(const Queue& queue, uint64_t start);
 
   // Calls `step` after `delay`, unless this object is gone.
   void After(Duration delay, absl::AnyInvocable<void(LockWaits&)> step);
@@ -142,7 +159,10 @@ class LockWaits : public std::enable_shared_from_this<LockWaits> {
   void OnTurnTimeout(const std::string& key, uint64_t id);
 
   absl::StatusOr<Ticket> Enqueue(Wish wish) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Returns the queue of a passable key that another transaction owns, or the end.
+  // Returns the queue of the first key that another transaction than `start` owns, or the end.
+  Queues::iterator FindOwned(std::span<const std::string> keys, uint64_t start)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Does the same for the passable keys, as long as the request may be passed.
   Queues::iterator FindOwned(const Wish& wish) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Moves the first requests to other queues, as long as they could not use the key of this one.
   void PassBlocked(Queue& queue) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

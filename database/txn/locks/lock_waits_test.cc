@@ -100,6 +100,40 @@ TEST_F(Waiting, IsLimitedForEachKeyAndForTheStore) {
   EXPECT_EQ(PutLocked("abc", 10, kOnePhase), "one_pc_commit_ts: 101");
 }
 
+TEST_F(Waiting, LetsOnlyOneOfSeveralRequestsCheckTheOwner) {
+  Lock("a", 10);
+  std::vector<Reply> replies;
+  for (int start = 20; start < 24; ++start) {
+    const std::string request = "key: 'a' primary_lock: 'a' wait_timeout: 100 start_version: ";
+    replies.push_back(Start(&Locks::KvLock, Concat(request, start)));
+    if (start == 22) Pass(50);
+  }
+  const uint64_t before = timestamp_;
+  Pass(50);
+  EXPECT_EQ(*replies[0] + *replies[1] + *replies[2], "held_by: 10held_by: 10held_by: 10");
+  EXPECT_EQ(timestamp_, before + 1);  // Each check takes a timestamp.
+  timestamp_ = kAfterTheTtl;
+  Pass(50);
+  EXPECT_EQ(*replies[3], "");  // The last request has removed the expired lock.
+}
+
+TEST_F(Waiting, ACrowdNeitherDelaysNorShutsOutTheOwner) {
+  ASSERT_EQ(Put("a", 10), "");
+  storage_.SetPause(
+      [&](auto, const auto&) { return SleepFor(executor_, std::chrono::milliseconds(1)); });
+  Reply last;
+  for (uint64_t start = 20; start < 20 + Latches::kWaitingMax; ++start) {
+    Call(&Handlers::KvCheckTxnStatus, "primary_key: 'a' lock_ts: 10");
+    Call(&Handlers::KvPrewrite, Fields("a", start, "", ""));
+    last = Lock("a", start, "wait_timeout: -1");
+  }
+  EXPECT_HAS(*last, "too many requests wait for the same key");
+  const Reply commit = Start(&Handlers::KvCommit, "keys: 'a' start_version: 10 commit_version: 11");
+  Pass(20);
+  EXPECT_EQ(*commit, "");
+  Pass(60'000);
+}
+
 TEST_F(Waiting, EndsWhenTheRegionHasChanged) {
   Lock("a", 10);
   const Reply reply = Lock("a", 20);

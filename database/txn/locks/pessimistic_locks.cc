@@ -115,7 +115,8 @@ PessimisticLocks::Answer<kvextpb::LockResponse> PessimisticLocks::KvLock(
   TKV_CO_ASSIGN_OR_RETURN(const uint64_t reserver, co_await AwaitReservations(forced));
   response.set_held_by(reserver);
   if (reserver != 0) co_return response;
-  TKV_CO_ASSIGN_OR_RETURN(auto result, co_await WaitAndLock(forced, &request));
+  TKV_CO_ASSIGN_OR_RETURN(auto result, co_await WaitAndLock(forced, &request, &response));
+  if (response.held_by() != 0) co_return response;
   forced.set_wait_timeout(-1);
   // Each key may have another dead owner.
   const Duration until = environment_.clock.Now() + kRemovalTime;
@@ -124,7 +125,7 @@ PessimisticLocks::Answer<kvextpb::LockResponse> PessimisticLocks::KvLock(
     const LockRecord met = RecordOf(result.errors(0).locked());
     TKV_CO_ASSIGN_OR_RETURN(const bool is_removed, co_await RemoveIfDead(request.context(), met));
     if (!is_removed) break;
-    TKV_CO_ASSIGN_OR_RETURN(result, co_await WaitAndLock(forced, &request));
+    TKV_CO_ASSIGN_OR_RETURN(result, co_await WaitAndLock(forced, &request, nullptr));
   }
   if (result.errors().empty()) {
     const auto move_to = [](auto& answer, lockpb::LockResult& locked) {

@@ -78,8 +78,10 @@ class PessimisticLocks final : public LockExtension {
 
  private:
   // Implements both requests for locks. `own` is the request of TinyKV's protocol, or null.
+  // If the request ends at an owner that needs no check, only sets `*dismissal`. It may be null.
   Answer<lockpb::PessimisticLockResponse> WaitAndLock(const lockpb::PessimisticLockRequest& request,
-                                                      const kvextpb::LockRequest* own);
+                                                      const kvextpb::LockRequest* own,
+                                                      kvextpb::LockResponse* dismissal);
   // Waits for the reservations of older transactions, as long as the request may wait for locks.
   // Returns the start timestamp of one that remains, or 0.
   asio::awaitable<absl::StatusOr<uint64_t>> AwaitReservations(

@@ -7,6 +7,10 @@
 //   3. Garbage collection and breaks in the history can erase a change. The check fails after both.
 // It leaves no trace, so readers of the same key do not hinder each other.
 //
+// A one-phase commit skips the search for changes of a key that it writes without a pessimistic
+// lock. Its prewrite has found no commit there since the start, and holds the latch until the
+// write. But a prewrite does not notice the deletion of a range, so rule 3 needs these keys, too.
+//
 // Thread-safety: safe.
 #pragma once
 

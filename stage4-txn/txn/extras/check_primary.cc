@@ -188,7 +188,13 @@ asio::awaitable<absl::StatusOr<DetailedTxnStatus>> TxnHandlers::KvCheckTxnStatus
     return KeepVersions(reader, std::move(writes));
   };
   const Command command(command_runner_, request.context(), around);
-  TKV_CO_ASSIGN_OR_RETURN(auto decided, co_await HandleCheckStatus(request, command));
+  // A client that gives up its own transaction asks at the end of time.
+  std::vector<std::string> outer_keys;
+  if (locks_ != nullptr && request.current_ts() != kAfterAllCommits) {
+    outer_keys.push_back(request.primary_key());
+  }
+  auto check = outer_latches_.Run(std::move(outer_keys), HandleCheckStatus(request, command));
+  TKV_CO_ASSIGN_OR_RETURN(auto decided, co_await std::move(check));
   if (review.undecided() == nullptr) co_return review.Finish(std::move(decided));
   if (async_extension_ == nullptr) co_return FailedPrecondition("this store has no async commit");
   TKV_CO_RETURN_IF_ERROR(

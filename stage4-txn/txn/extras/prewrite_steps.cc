@@ -1,7 +1,8 @@
 // This file has the way of a prewrite through a store, in the order in which it happens:
 //   1. AdmitPrewrite() checks the request, and waits until its keys are not reserved.
 //   2. PlanPrewrite() finds out whether it may commit in one phase, or with async locks.
-//   3. HandlePrewrite() runs its command. CommandRunner::Run() latches the keys, and calls:
+//   3. HandlePrewrite() runs its command, behind the OuterLatches unless the transaction has locks.
+//      CommandRunner::Run() latches the keys, and calls:
 //      a. DecidePrewrite(), which reads the keys, and returns their locks;
 //      b. WritePrewrite(), which makes them versions or async locks if it can, and writes them.
 //   4. AnswerPrewrite() confirms the leadership if nothing was written, and makes the answer.
@@ -34,6 +35,13 @@ PrewriteRules LockingRulesOf(const kvrpcpb::PrewriteRequest& request) {
     rules.mutations[i] = {.needs_lock = true, .for_update_ts = locked_at};
   }
   return rules;
+}
+
+std::vector<std::string> KeysWrittenBy(const kvrpcpb::PrewriteRequest& request) {
+  std::vector<std::string> keys;
+  keys.reserve(request.mutations_size());
+  for (const kvrpcpb::Mutation& mutation : request.mutations()) keys.push_back(mutation.key());
+  return keys;
 }
 
 bool HasMetPessimisticLock(const KeyRefusal& refusal) { return refusal.lock.is_pessimistic(); }
@@ -100,7 +108,13 @@ asio::awaitable<absl::StatusOr<DetailedPrewrite>> TxnHandlers::KvPrewriteInDetai
   const Command command(steps.runner(), tentative, decide, prewriter.OtherKeys());
   kvrpcpb::PrewriteResponse response;
   if (prewriter.has_optimistic_part()) {
-    TKV_CO_ASSIGN_OR_RETURN(response, co_await HandlePrewrite(prewriter.optimistic(), command));
+    std::vector<std::string> outer_keys;
+    if (locks_ != nullptr && std::ranges::none_of(rules.mutations, &KeyRule::needs_lock)) {
+      outer_keys = KeysWrittenBy(request);
+    }
+    auto prewrite =
+        outer_latches_.Run(std::move(outer_keys), HandlePrewrite(prewriter.optimistic(), command));
+    TKV_CO_ASSIGN_OR_RETURN(response, co_await std::move(prewrite));
   } else {
     const auto nothing = [](const MvccReader&) -> absl::StatusOr<WriteSet> { return WriteSet(); };
     TKV_CO_RETURN_IF_ERROR(co_await command.Run(std::vector<std::string>(), nothing));
@@ -125,11 +139,9 @@ asio::awaitable<absl::Status> TxnHandlers::AdmitPrewrite(const kvrpcpb::Prewrite
   if (serializable_extension_ == nullptr || !serializable_extension_->HasReservations()) {
     co_return absl::OkStatus();
   }
-  std::vector<std::string> written;
-  for (const kvrpcpb::Mutation& mutation : request.mutations()) written.push_back(mutation.key());
   // The answer must arrive before the client's attempt times out.
   auto wait = serializable_extension_->AwaitReservations(
-      std::move(written), request.start_version(), std::chrono::milliseconds(500));
+      KeysWrittenBy(request), request.start_version(), std::chrono::milliseconds(500));
   TKV_CO_ASSIGN_OR_RETURN(const uint64_t owner, co_await std::move(wait));
   if (owner == 0) co_return absl::OkStatus();
   co_return ServerIsBusy(Concat("transaction ", owner, " has reserved one of the keys"));
