@@ -79,6 +79,14 @@ bool MayHaveArrived(const absl::Status& error) {
   return MayTakeEffect(error);
 }
 
+bool MayBeBusy(const absl::Status& error) {
+  if (!absl::IsUnavailable(error) && !absl::IsDeadlineExceeded(error)) return false;
+  // The kernel accepts connections for a busy server. Only gRPC's text tells that it has done so.
+  const std::string_view text = MessageOf(error);
+  return MayHaveArrived(error) || text.contains("before receiving SETTINGS frame") ||
+         text.contains("Handshake timed out") || text.contains("Handshake read failed");
+}
+
 absl::Status WithRefusedMark(absl::Status error) {
   error.SetPayload(kRefusedMark, absl::Cord());
   return error;

@@ -28,6 +28,10 @@ absl::Status StatusOfAttempt(const Attempt& attempt, const grpc::Status& status,
 // Returns whether a store may apply a write whose attempt has ended with `error`.
 bool MayHaveArrived(const absl::Status& error);
 
+// Returns whether the server may run and only be slow, after an attempt that has ended with
+// `error`. That is false after any answer, and if its machine has accepted no connection.
+bool MayBeBusy(const absl::Status& error);
+
 // Marks the error of a call none of whose attempts may have arrived.
 absl::Status WithRefusedMark(absl::Status error);
 // Removes this mark, and returns whether `error` had it.

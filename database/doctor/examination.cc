@@ -7,6 +7,7 @@
 #include "absl/strings/str_split.h"
 #include "clients/ctl/cluster_view.h"
 #include "common/base/status.h"
+#include "common/client/attempt.h"
 #include "common/client/tls_failure.h"
 #include "database/doctor/judgement.h"
 #include "database/upgrades/format_level.h"
@@ -21,6 +22,9 @@ using control::ServerId;
 
 constexpr size_t kKeyColumns = 24;
 constexpr size_t kLocationParts = 4;
+constexpr char kCannotTell[] =
+    "A server that does not answer in time may only be busy, so this command cannot tell whether "
+    "it is down. Look at the load of its machine, and ask again with a longer --deadline";
 
 std::string NamesOfStores(const std::set<StoreId>& stores) {
   return Concat(stores.size() == 1 ? "store " : "stores ", absl::StrJoin(stores, ", "));
@@ -56,10 +60,19 @@ bool HasSignOfLife(const Evidence& evidence, ServerId server) {
          (!server.is_scheduler && std::ranges::count(present, server.id, &metapb::Store::id) > 0);
 }
 
+// Returns whether one of the `asked` servers with this id, or with an unknown id, may only be busy.
+// The id 0 stands for all of them. Under load, a server may also miss its check-ins and greetings.
+bool MayOnlyBeBusy(const ClusterStatus& asked, uint64_t id = 0) {
+  return std::ranges::any_of(asked.stores, [id](const StoreCondition& one) {
+    return (id == 0 || one.store_id == 0 || one.store_id == id) && MayBeBusy(one.error);
+  });
+}
+
 // Returns whether a store runs, but does not tell its regions.
 bool MayHideKeys(const Evidence& evidence) {
   return std::ranges::any_of(evidence.cluster.stores, [&](const StoreCondition& store) {
-    return !TroubleOf(store).empty() && HasSignOfLife(evidence, {.id = store.store_id});
+    return MayBeBusy(store.error) ||
+           (!TroubleOf(store).empty() && HasSignOfLife(evidence, {.id = store.store_id}));
   });
 }
 
@@ -328,6 +341,8 @@ class Examination {
 
   // Returns the last resort for keys that cannot do without the dead stores. It loses data.
   std::string LastResort() const {
+    const auto may_be_busy = [this](StoreId id) { return MayOnlyBeBusy(cluster_, id); };
+    if (std::ranges::any_of(dead_, may_be_busy)) return Concat(". ", kCannotTell);
     if (!evidence_.has_scheduler) return ". If their data is lost, run: tinykv-ctl directory dump";
     // A store that only hangs also seems dead if those who hear it have not answered.
     if (!evidence_.scheduler_error.ok() || !evidence_.later_error.ok()) return "";
@@ -472,6 +487,14 @@ class Examination {
 control::Diagnosis DiagnoseCluster(const Evidence& evidence) { return Examination(evidence).Run(); }
 
 std::string AdviceOn(const Finding& finding, const Evidence& evidence) {
+  const bool is_member = finding.server.is_scheduler;
+  const ClusterStatus& asked = is_member ? evidence.members : evidence.cluster;
+  if (finding.rule().state == control::State::kSilent && MayOnlyBeBusy(asked, finding.server.id))
+    return Concat(finding.remedy, ". ", kCannotTell);
+  // Only the stores can name the members of a scheduler that does not answer.
+  if (finding.cause == Cause::kSchedulerDown &&
+      MayOnlyBeBusy(evidence.members.stores.empty() ? evidence.cluster : evidence.members))
+    return Concat("start it, or repair its network. ", kCannotTell);
   return finding.Advice(finding.rule().loss.empty() ? "" : WayOut(evidence, finding.server));
 }
 

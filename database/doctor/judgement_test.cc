@@ -21,6 +21,8 @@ using control::Finding;
 using control::ServerId;
 using Ids = std::initializer_list<uint64_t>;
 
+constexpr char kNoConnection[] = "db: failed to connect to all addresses; last error: ";
+
 std::string AddressOfServer(ServerId server) {
   return Concat("db", server.id, server.is_scheduler ? ":2379" : ":20160");
 }
@@ -84,7 +86,7 @@ struct Scene : Evidence {
   // The command gets no answer from these servers, but the others may still hear them.
   static void Hide(ClusterStatus& group, Ids ids, TlsFailure tls = TlsFailure::kNone) {
     for (const uint64_t id : ids) {
-      group.stores[id - 1].error = WithTlsFailure(Unavailable("refused"), tls);
+      group.stores[id - 1].error = WithTlsFailure(Unavailable(kNoConnection, "refused"), tls);
       group.stores[id - 1].status.Clear();
       if (id == 1 && !group.regions.empty()) group.regions[0].store_id = 0;
     }
@@ -412,6 +414,35 @@ TEST(Doctor, OffersNoRecoveryIfTheServersThatMayHearAStoreHaveNotAnswered) {
   scene.later_error = absl::DeadlineExceededError("too late");
   EXPECT_FALSE(Contains(scene.Advice({}), "recover"));
   EXPECT_TRUE(Contains(scene.Advice({}), "with a longer --deadline"));
+}
+
+TEST(Doctor, SuggestsNoRecoveryOfServersThatMayOnlyBeBusy) {
+  const auto expect_doubt = [](const std::string& advice) {
+    EXPECT_TRUE(Contains(advice, "may only be busy")) << advice;
+    for (const char* harm : {"recover", "aside", "remove-peer", "directory dump"})
+      EXPECT_FALSE(Contains(advice, harm)) << advice;
+  };
+  for (const absl::Status& slow :
+       {DeadlineExceeded("db: no answer within 2 s"),
+        Unavailable(kNoConnection, "connection attempt timed out before receiving SETTINGS frame"),
+        Unavailable(kNoConnection, "Handshake read failed")}) {
+    Scene one;
+    one.Silence({2});
+    one.Kill(one.members, {2});
+    one.cluster.stores[1].error = one.members.stores[1].error = slow;
+    for (const bool is_scheduler : {false, true}) expect_doubt(one.Advice({is_scheduler, 2}));
+    Scene majority;
+    majority.Silence({2, 3});
+    majority.cluster.stores[2].error = slow;
+    expect_doubt(majority.Advice({}));
+    majority.has_scheduler = false;
+    expect_doubt(majority.Advice({}));
+    Scene scheduler;
+    scheduler.LoseScheduler();
+    scheduler.Kill(scheduler.members, {2, 3});
+    scheduler.members.stores[2].error = slow;
+    expect_doubt(scheduler.Advice({}));
+  }
 }
 
 TEST(Doctor, OffersToReplaceAStoreOnlyIfItsRegionsHaveAMajorityElsewhere) {

@@ -165,7 +165,7 @@ struct Finding {
   bool is_outage() const { return level == Level::kOutage; }
   bool is_note() const { return level == Level::kNote; }
   // Returns the remedy. If the rule names a loss, `way_out` follows as the advice for that case.
-  std::string Advice(std::string_view way_out = "see docs/operate/recovery.md") const;
+  std::string Advice(std::string_view way_out = "ask tinykv-ctl doctor") const;
 
   Cause cause = Cause::kBackground;
   Level level = Level::kProblem;
