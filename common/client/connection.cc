@@ -45,7 +45,8 @@ Connection::Connection(const ClientOptions& options, std::unique_ptr<ClusterRout
       executor_(options.executor != nullptr ? options.executor : own_executor_.get()),
       routes_(std::move(routes)),
       region_reader_(*routes_, *clock_),
-      shortcuts_(Shortcuts::Make(options, *routes_)) {}
+      shortcuts_(Shortcuts::Make(options, *routes_)),
+      gate_(std::make_shared<CallGate>(*clock_, *executor_, options.seed)) {}
 
 void Connection::FindRegion(const Aim& aim, Duration timeout, Found done) {
   const auto after_scheduler = [this, aim, until = Now() + timeout, done](bool is_found) {

@@ -8,7 +8,7 @@
 //   not leader, and the leader is named   ask that store at once, even if its address is new
 //   stale command                         ask the same store at once
 //   wrong region, epoch or store          find the region of the key again, and ask its leader
-//   overloaded                            ask the same store after a pause
+//   overloaded                            ask the same store after the pause that it names
 //   not leader, busy, not reachable,
 //   no answer, cancelled by the store,
 //   store of another cluster              ask the next store after a pause
@@ -41,6 +41,7 @@
 #include "common/base/status.h"
 #include "common/client/aim.h"
 #include "common/client/attempt.h"
+#include "common/client/call_gate.h"
 #include "common/client/client_options.h"
 #include "common/client/cluster_binding.h"
 #include "common/client/cluster_routes.h"
@@ -88,7 +89,8 @@ class Connection {
              EncodedKeys keys = {}, std::optional<Duration> until = std::nullopt,
              std::atomic<Duration>* sent_at = nullptr);
 
-  Shortcuts& shortcuts() { return *shortcuts_; }
+  // Raw calls wait at this gate by themselves. A Database lets its transactions wait there.
+  CallGate& gate() { return *gate_; }
 
   // Same as ClusterRoutes::GroupByRegion().
   std::vector<std::vector<std::string>> GroupByRegion(std::vector<std::string> keys) {
@@ -123,6 +125,7 @@ class Connection {
   const std::unique_ptr<ClusterRoutes> routes_;
   RegionReader region_reader_;
   const std::unique_ptr<Shortcuts> shortcuts_;
+  const std::shared_ptr<CallGate> gate_;
   WriteTickets tickets_;
   std::atomic<uint64_t> calls_ = 0;
 };
@@ -148,7 +151,7 @@ class Connection::Operation {
   static void Start(std::unique_ptr<Operation> operation) {
     Operation& started = *operation.release();
     started.Publish(Duration::max());
-    started.Begin(started.begin_);
+    started.PassGate();
   }
 
  private:
@@ -159,6 +162,36 @@ class Connection::Operation {
   // An attempt fails if it must send its request more often.
   static constexpr int kSendsOfAttemptMax = 4;
 
+  // These requests end a transaction or keep it alive, so nothing may slow them down.
+  static constexpr bool kIsUrgent = std::is_same_v<Request, kvrpcpb::CommitRequest> ||
+                                    std::is_same_v<Request, kvrpcpb::BatchRollbackRequest> ||
+                                    std::is_same_v<Request, kvrpcpb::CheckTxnStatusRequest> ||
+                                    std::is_same_v<Request, kvrpcpb::TxnHeartBeatRequest>;
+  // A request for a lock that was wanted for this long waits for another transaction.
+  static constexpr uint32_t kLockWaitMillis = 250;
+
+  void PassGate() {
+    const Aim::Kind kind = AimOf(request_).kind;
+    if (!keys_.first.empty() || (kind != Aim::Kind::kKey && kind != Aim::Kind::kScan)) {
+      bool counts = !kIsUrgent;
+      if constexpr (requires { request_.waited_ms(); })
+        counts = request_.waited_ms() < kLockWaitMillis;
+      SetCounted(counts);
+      return Begin(begin_);
+    }
+    is_counted_ = connection_.gate_->TryEnter();
+    if (is_counted_) return Begin(begin_);
+    connection_.gate_->Wait(schedule_.end(), [this](const absl::Status& status) {
+      is_counted_ = status.ok();
+      is_counted_ ? Begin(connection_.Now()) : Finish(status);
+    });
+  }
+
+  void SetCounted(bool counts) {
+    if (std::exchange(is_counted_, counts) == counts) return;
+    counts ? connection_.gate_->Enter() : connection_.gate_->Leave();
+  }
+
   void Begin(Duration now) {
     context_.reset();  // Each attempt needs a new one.
     const Duration remaining = schedule_.Remaining(now);
@@ -168,7 +201,6 @@ class Connection::Operation {
     is_last_ = timeout_ == remaining;
     const Aim aim = AimOf(request_, keys_);
     if (!place_) place_ = connection_.routes_->Find(aim);
-    if (turn_.store != nullptr && (!place_ || place_->store != turn_.store)) EndUnusedTurn();
     if (!place_) {
       if (connection_.routes_->has_several_stores()) {
         timeout_ = std::min(timeout_, QuestionTimeout(now - begin_));
@@ -182,23 +214,8 @@ class Connection::Operation {
     if (aim.kind == Aim::Kind::kKeys && !place_->Contains(aim.last)) {
       return Finish(Unavailable("the keys belong to several regions"));
     }
-    // An attempt that begins just before the deadline would only make the result unknown.
-    const Duration wait_max =
-        remaining - std::min(connection_.options_.deadline, schedule_.end() - begin_) / 3;
-    const auto on_turn = [this](const absl::Status& status) { OnTurn(status); };
-    if (turn_.store != nullptr ||
-        connection_.shortcuts_->TakeTurn(*place_->store, request_, wait_max, turn_, on_turn)) {
-      Send(aim, now);
-    }
+    Send(aim, now);
   }
-
-  void OnTurn(const absl::Status& status) {
-    if (!status.ok()) return OnError(*place_->store, status, std::nullopt);
-    place_.reset();  // Other calls may have found a new leader meanwhile.
-    Begin(connection_.Now());
-  }
-
-  void EndUnusedTurn() { connection_.shortcuts_->EndTurn(turn_, absl::CancelledError()); }
 
   void Publish(Duration sent_at) {
     if (sent_at_ != nullptr && !has_open_attempt_) *sent_at_ = sent_at;
@@ -215,10 +232,8 @@ class Connection::Operation {
         *request_.mutable_context()->mutable_ticket() =
             connection_.tickets_.For(*place_->store, now + timeout_);
       }
-      if (turn_.store != nullptr) {
-        request_.mutable_context()->set_timeout_ms(1 + timeout_ / kUnit);
-        request_.mutable_context()->set_queued_ms(turn_.wait / kUnit);
-      }
+      request_.mutable_context()->set_timeout_ms(1 + timeout_ / kUnit);
+      request_.mutable_context()->set_queued_ms(connection_.gate_->longest_wait() / kUnit);
     }
     if constexpr (requires { request_.lock_ttl(); }) {
       // The time for which the request has waited must not shorten the life of its locks.
@@ -265,11 +280,8 @@ class Connection::Operation {
       if (is_open) connection_.tickets_.Abandon(request_.context().ticket());
     }
     const Aim aim = AimOf(request_, keys_);
-    std::optional<Step> step;
-    if (!error.ok()) step = connection_.routes_->After(aim, *place_, error);
-    // The requests that wait for this turn use what the routes have just learned.
-    if (turn_.store != nullptr) connection_.shortcuts_->EndTurn(turn_, error);
     if (!error.ok()) {
+      const std::optional<Step> step = connection_.routes_->After(aim, *place_, error);
       has_open_attempt_ = has_open_attempt_ || MayHaveArrived(error);
       Publish(Duration::max());
       const auto go_on = [this, &asked, error, step](bool has_left) {
@@ -308,15 +320,19 @@ class Connection::Operation {
   void OnError(const StoreRoute& asked, const absl::Status& error,
                const std::optional<Step>& step) {
     if (connection_.options_.on_attempt) connection_.options_.on_attempt(asked.address, error);
-    failed_.Add(asked.address, error);
+    failed_.Add(asked.address, error, connection_.routes_->IdOf(asked));
+    const Duration backoff = BackoffOf(error);
+    if (backoff > Duration::zero()) {
+      SetCounted(true);
+      connection_.gate_->NoteRefusal(backoff);
+    }
     if (!step) return GiveUp();
     const Duration now = connection_.Now();
     auto pause = schedule_.PauseAfter(error, now, step->haste);
     if (!pause) return GiveUp();
-    // An overloaded store has its own pause, in TakeTurn().
-    if (*pause > Duration::zero() && BackoffOf(error) == Duration::zero()) {
-      const Duration cautious = connection_.shortcuts_->PauseMin(request_);
-      pause = std::min(std::max(*pause, cautious), schedule_.Remaining(now));
+    if (!kIsUrgent && *pause > Duration::zero() && backoff == Duration::zero()) {
+      SetCounted(false);  // The calls for a failed region must not stop the work in the others.
+      pause = std::min(std::max(*pause, connection_.gate_->PauseMin()), schedule_.Remaining(now));
     }
     place_ = step->place;
     connection_.executor_->PostAfter(*pause, [this] { Begin(connection_.Now()); });
@@ -325,7 +341,7 @@ class Connection::Operation {
   void GiveUp() { Finish(failed_.Summary(connection_.Now() - begin_)); }
 
   void Finish(absl::StatusOr<Response> result) {
-    if (turn_.store != nullptr) EndUnusedTurn();
+    SetCounted(false);
     if (has_open_attempt_) {
       result = AfterOpenAttempt(std::move(result));
     } else if constexpr (kAnswersRawWrite<Response>) {
@@ -349,7 +365,7 @@ class Connection::Operation {
   const Duration begin_;
   Duration ttl_from_ = begin_;  // the time for which the lock_ttl of the request is right
   RetrySchedule schedule_;
-  Shortcuts::Turn turn_;
+  bool is_counted_ = false;        // whether the gate counts this call as running
   std::optional<Place> place_;     // where this attempt goes; empty if this is unknown
   Duration timeout_ = {};          // the timeout of this attempt
   bool is_last_ = false;           // whether this attempt may use all remaining time

@@ -9,10 +9,12 @@
 
 namespace tinykv {
 
-void FailedAttempts::Add(const std::string& address, const absl::Status& status) {
+void FailedAttempts::Add(const std::string& address, const absl::Status& status,
+                         uint64_t store_id) {
   auto tried = std::find_if(tried_.begin(), tried_.end(),
                             [&](const Tried& one) { return one.address == address; });
   if (tried == tried_.end()) tried = tried_.insert(tried_.end(), {.address = address});
+  tried->store_id = store_id;
   ++tried->attempts;
   tried->last_error = status;
   last_error_ = status;
@@ -30,6 +32,7 @@ absl::Status FailedAttempts::Summary(Duration spent) const {
     tls = std::max(tls, TlsFailureOf(one.last_error));
     if (IsDiskFull(one.last_error) && RegionErrorOf(last_error_)) cause = one.last_error;
     if (!places.empty()) places += "; ";
+    if (one.store_id != 0) places += Concat("store ", one.store_id, " at ");
     places += MessageOf(one.last_error);
     if (tried_.size() > 1) places += Concat(" (", Counted(one.attempts, "attempt"), ")");
   }

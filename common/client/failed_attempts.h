@@ -3,6 +3,7 @@
 // Thread-safety: none.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -14,8 +15,8 @@ namespace tinykv {
 class FailedAttempts {
  public:
   // Records an attempt at `address` that ended with `status`. REQUIRES: the message of `status`
-  // begins with the address.
-  void Add(const std::string& address, const absl::Status& status);
+  // begins with the address. `store_id` is 0 unless the address is known to be a store's.
+  void Add(const std::string& address, const absl::Status& status, uint64_t store_id = 0);
 
   // Returns the error of a call that took `spent`. It has the code and the payloads of the last
   // attempt, or of a store with a full disk if the others have only referred to it. Its message
@@ -27,6 +28,7 @@ class FailedAttempts {
  private:
   struct Tried {
     std::string address;
+    uint64_t store_id = 0;
     int attempts = 0;
     absl::Status last_error = {};
   };

@@ -48,6 +48,8 @@ std::optional<Duration> RetrySchedule::PauseAfter(const absl::Status& status, Du
     const Duration end = std::min(deadline_, now + usual_deadline_);
     pauses_end_ = std::min(pauses_end_, end - usual_deadline_ / 5);
   }
+  if (const Duration asked = BackoffOf(status); asked > Duration::zero())
+    return BackOff(asked, now);
   if (absl::IsUnavailable(status)) return NextPause(now, haste);
   ++attempts_;
   return std::nullopt;
@@ -61,12 +63,25 @@ std::optional<Duration> RetrySchedule::NextPause(Duration now, Haste haste) {
     return Duration::zero();
   }
   at_once_ = 0;
-  const Duration longest = backoff_;
+  const Duration pause = Draw(backoff_);
   backoff_ = std::min(2 * backoff_, backoff_max_);
-  const auto nanos = static_cast<uint64_t>(longest.count());
-  const Duration pause(random_.Between(nanos - nanos / 2, nanos));
   if (now + pause >= pauses_end_) return std::nullopt;
   return pause;
+}
+
+std::optional<Duration> RetrySchedule::BackOff(Duration asked, Duration now) {
+  constexpr Duration kDoubledPauseMax = std::chrono::seconds(2);
+  constexpr Duration kPauseMin = std::chrono::milliseconds(50);
+  overload_pause_ = std::max(asked, std::min(2 * overload_pause_, kDoubledPauseMax));
+  const Duration last_attempt = deadline_ - std::min(usual_deadline_, deadline_ - begin_) / 3;
+  const Duration pause = std::min(Draw(overload_pause_), last_attempt - now);
+  if (++attempts_ >= attempts_max_ || pause < kPauseMin) return std::nullopt;
+  return pause;
+}
+
+Duration RetrySchedule::Draw(Duration longest) {
+  const auto nanos = static_cast<uint64_t>(longest.count());
+  return Duration(random_.Between(nanos - nanos / 2, nanos));
 }
 
 }  // namespace tinykv

@@ -5,6 +5,7 @@
 // last until the deadline or longer. The pauses grow exponentially, with jitter (see
 // ClientOptions). Once a store has said that its disk is full, no attempt begins in the last fifth
 // of the deadline. Such an attempt could time out, and the result of the write would be unknown.
+// An overloaded store names the pause itself, and gets no attempt in the last third.
 //
 // It does not read a clock. The caller passes in the time.
 //
@@ -62,12 +63,18 @@ class RetrySchedule {
   int attempts() const { return attempts_; }
 
  private:
+  // Does what NextPause() does, after an overloaded store has asked for a pause.
+  std::optional<Duration> BackOff(Duration asked, Duration now);
+  // Returns a random time between half and all of `longest`.
+  Duration Draw(Duration longest);
+
   Duration begin_;
   Duration deadline_;
   Duration usual_deadline_;  // ClientOptions::deadline
   Duration pauses_end_;      // No pause lasts until this time.
   Duration backoff_;
   Duration backoff_max_;
+  Duration overload_pause_ = {};  // the limit of the last pause of BackOff()
   int attempts_max_;
   Random random_;
   int attempts_ = 0;

@@ -55,6 +55,14 @@ TEST(RetrySchedule, LeavesTimeForTheLastAttemptAtAFullDiskEvenInALongJob) {
   EXPECT_LT(now, milliseconds(800));
 }
 
+TEST(RetrySchedule, PausesAsAnOverloadedStoreAsksAndKeepsAThirdOfItsTime) {
+  const absl::Status busy = ServerIsOverloaded("overloaded", milliseconds(400));
+  RetrySchedule schedule(Options(), /*seed=*/1, Duration::zero());
+  EXPECT_GE(schedule.PauseAfter(busy, Duration::zero()), milliseconds(200));
+  EXPECT_LT(schedule.PauseAfter(busy, milliseconds(500)).value(), milliseconds(167));
+  EXPECT_EQ(schedule.PauseAfter(busy, milliseconds(650)), std::nullopt);
+}
+
 TEST(RetrySchedule, DoublesItsPausesUpToTheLongest) {
   for (uint64_t seed = 0; seed < 100; ++seed) {
     Duration longest = milliseconds(10);

@@ -73,10 +73,11 @@ SchedulerConnection::SchedulerConnection(const ClientOptions& options,
 SchedulerConnection::~SchedulerConnection() = default;
 
 asio::awaitable<absl::StatusOr<const SchedulerConnection::Member*>> SchedulerConnection::FindLeader(
-    std::optional<Duration> until) {
+    std::optional<Duration> until, std::string* asked) {
   const Member* known = KnownLeader();
   if (known != nullptr && !IsOutdated()) co_return known;
   const Member& member = known != nullptr ? *known : NextMember();
+  if (asked != nullptr) *asked = member.address;
   ForgetLeader(known);  // until it answers
   TKV_CO_ASSIGN_OR_RETURN(
       const schedulerpb::GetMembersResponse answer,

@@ -69,9 +69,9 @@ class SchedulerConnection {
   asio::awaitable<absl::StatusOr<Response>> Call(Method<Request, Response> method, Request request);
 
   // Returns the known leader, or asks one member for it. Errors: kUnavailable if there is none.
-  // Gives up at the time `until` at the latest.
+  // Gives up at the time `until` at the latest. Notes the member's address in `asked`, unless null.
   asio::awaitable<absl::StatusOr<const Member*>> FindLeader(
-      std::optional<Duration> until = std::nullopt);
+      std::optional<Duration> until = std::nullopt, std::string* asked = nullptr);
   void ForgetLeader(const Member* leader);
   // Returns the leader, or null if it is unknown.
   const Member* KnownLeader() const;

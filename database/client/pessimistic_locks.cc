@@ -249,8 +249,9 @@ class PessimisticLocks final : public HeldLocks {
   // Returns the response that has granted the locks of the first keys.
   asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> WaitForLocks(const Wanted& wanted) {
     const TransactionOptions& options = services_.options;
-    const Duration until = wanted.since + std::min(options.for_update_wait_max, options.deadline);
-    TimedOperation operation(services_);
+    const Duration until = std::min(
+        txn_.time_limit(), wanted.since + std::min(options.for_update_wait_max, options.deadline));
+    TimedOperation operation(services_, txn_);
     Services& timed = operation.services();
     RetrySchedule schedule = timed.NewSchedule();
     while (true) {

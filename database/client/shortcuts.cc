@@ -11,7 +11,6 @@
 
 #include "database/client/call_stream.h"
 #include "database/client/region_lookup.h"
-#include "database/client/throttle.h"
 
 namespace tinykv {
 namespace {
@@ -70,27 +69,7 @@ class AllShortcuts final : public Shortcuts {
         accepts_scheduler_(options.accepts_scheduler),
         clock_(clock),
         routes_(routes),
-        lookup_(options, routes, clock),
-        throttle_(
-            clock, [this]() -> Executor& { return timers_.Get(); },
-            options.seed + clock.Now().count()) {}
-
-  bool TakeTurn(const StoreRoute& store, const google::protobuf::Message& request,
-                Duration wait_max, Turn& turn, OnTurn done) override {
-    return throttle_.TakeTurn(store, request, wait_max, turn, std::move(done));
-  }
-
-  void EndTurn(Turn& turn, const absl::Status& result) override { throttle_.EndTurn(turn, result); }
-
-  Duration PauseMin(const google::protobuf::Message& request) override {
-    return throttle_.PauseMin(request);
-  }
-
-  bool IsBackedUp() const override { return throttle_.IsBackedUp(); }
-
-  void AwaitRoom(Duration wait_max, OnTurn done) override {
-    throttle_.AwaitRoom(wait_max, std::move(done));
-  }
+        lookup_(options, routes, clock) {}
 
   bool Send(const StoreRoute& store, Call call) override {
     const auto method = BatchMethodOf(call.request);
@@ -260,7 +239,6 @@ class AllShortcuts final : public Shortcuts {
   const Clock& clock_;
   ClusterRoutes& routes_;
   RegionLookup lookup_;
-  Throttle throttle_;
   std::atomic<bool> has_checks_ = false;
   Mutex mutex_;
   std::map<size_t, Slot> slots_ ABSL_GUARDED_BY(mutex_);  // by StoreRoute::place

@@ -29,4 +29,5 @@ if(NOT TINYKV_HAS_DATABASE)
   tinykv_extend(common_txn SOURCES no_locking.cc)
 endif()
 
-tinykv_test(common_txn_test SOURCES turns_test.cc DEPENDS common_txn sim LABELS common)
+tinykv_test(common_txn_test SOURCES overload_test.cc turns_test.cc DEPENDS common_txn sim LABELS common)
+tinykv_extend(common_client SOURCES ../call_gate.cc)

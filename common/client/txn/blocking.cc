@@ -47,7 +47,8 @@ class CallingThread {
 };
 
 absl::StatusOr<uint64_t> RunOnThisThread(Database& database, std::optional<IsolationLevel> level,
-                                         absl::FunctionRef<absl::Status(Transaction& txn)> body) {
+                                         absl::FunctionRef<absl::Status(Transaction& txn)> body,
+                                         Duration limit) {
   Burst::End();
   RunScope* const outer = run_of_thread;
   RunScope scope(outer);
@@ -73,8 +74,7 @@ absl::StatusOr<uint64_t> RunOnThisThread(Database& database, std::optional<Isola
   };
   std::optional<absl::StatusOr<uint64_t>> result;
   std::exception_ptr error;
-  StartCoroutine(InlineExecutor(),
-                 level ? database.RunWith(*level, body_on_thread) : database.Run(body_on_thread),
+  StartCoroutine(InlineExecutor(), database.RunWithin(limit, body_on_thread, level),
                  [&, thread](std::exception_ptr thrown, absl::StatusOr<uint64_t> ended) {
                    thread->Post([&, thrown = std::move(thrown), ended = std::move(ended)] {
                      error = thrown;
@@ -118,23 +118,26 @@ absl::StatusOr<int64_t> Transaction::Add(std::string key, int64_t amount) {
 }
 
 absl::StatusOr<uint64_t> Run(Database& database,
-                             absl::FunctionRef<absl::Status(Transaction& txn)> body) {
-  return RunOnThisThread(database, std::nullopt, body);
+                             absl::FunctionRef<absl::Status(Transaction& txn)> body,
+                             Duration limit) {
+  return RunOnThisThread(database, std::nullopt, body, limit);
 }
 
 absl::StatusOr<uint64_t> RunWith(Database& database, IsolationLevel level,
-                                 absl::FunctionRef<absl::Status(Transaction& txn)> body) {
-  return RunOnThisThread(database, level, body);
+                                 absl::FunctionRef<absl::Status(Transaction& txn)> body,
+                                 Duration limit) {
+  return RunOnThisThread(database, level, body, limit);
 }
 
-absl::StatusOr<Snapshot> Read(Database& database) {
-  TKV_ASSIGN_OR_RETURN(tinykv::Snapshot snapshot, WaitFor(InlineExecutor(), database.Read()));
+absl::StatusOr<Snapshot> Read(Database& database, Duration limit) {
+  TKV_ASSIGN_OR_RETURN(tinykv::Snapshot snapshot, WaitFor(InlineExecutor(), database.Read(limit)));
   return Snapshot(std::move(snapshot));
 }
 
-absl::StatusOr<std::optional<std::string>> Get(Database& database, std::string key) {
+absl::StatusOr<std::optional<std::string>> Get(Database& database, std::string key,
+                                               Duration limit) {
   if (run_of_thread != nullptr) run_of_thread->NoteRead(key, key + '\0');
-  return WaitFor(InlineExecutor(), database.Get(std::move(key)));
+  return WaitFor(InlineExecutor(), database.Get(std::move(key), limit));
 }
 
 }  // namespace tinykv::blocking

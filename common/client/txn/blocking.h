@@ -80,18 +80,22 @@ class Transaction : public Snapshot {
   tinykv::Transaction& txn_;
 };
 
-// Does the same as Database::Run(). Calls `body` on this thread.
+// Does the same as Database::Run(), or with a `limit` as Database::RunWithin(). Calls `body` on
+// this thread.
 absl::StatusOr<uint64_t> Run(Database& database,
-                             absl::FunctionRef<absl::Status(Transaction& txn)> body);
+                             absl::FunctionRef<absl::Status(Transaction& txn)> body,
+                             Duration limit = Duration::max());
 // Does the same as Database::RunWith().
 absl::StatusOr<uint64_t> RunWith(Database& database, IsolationLevel level,
-                                 absl::FunctionRef<absl::Status(Transaction& txn)> body);
+                                 absl::FunctionRef<absl::Status(Transaction& txn)> body,
+                                 Duration limit = Duration::max());
 
 // Does the same as Database::Read().
-absl::StatusOr<Snapshot> Read(Database& database);
+absl::StatusOr<Snapshot> Read(Database& database, Duration limit = Duration::max());
 
 // Does the same as Database::Get().
-absl::StatusOr<std::optional<std::string>> Get(Database& database, std::string key);
+absl::StatusOr<std::optional<std::string>> Get(Database& database, std::string key,
+                                               Duration limit = Duration::max());
 
 // Does the same as ChangeStream::Next().
 inline absl::StatusOr<std::vector<Change>> Next(ChangeStream& stream) {

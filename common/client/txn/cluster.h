@@ -25,6 +25,8 @@
 
 namespace tinykv {
 
+class CallGate;
+
 // Keys are in ascending order and have no duplicates.
 using Keys = std::vector<std::string>;
 
@@ -137,11 +139,8 @@ class Cluster {
     return SendUntil(std::move(keys), std::move(request), until);
   }
 
-  // These do the same as the methods of Shortcuts.
-  virtual bool IsBackedUp() const { return false; }
-  virtual asio::awaitable<absl::Status> AwaitRoom(Duration /*wait_max*/) {
-    co_return absl::OkStatus();
-  }
+  // Returns the gate at which new transactions wait, or null if they never do.
+  virtual CallGate* gate() { return nullptr; }
 
   // Calls KvReserve if the request has a reservation, and otherwise KvCheckReads.
   virtual asio::awaitable<absl::StatusOr<kvextpb::RangesResponse>> SendRanges(

@@ -4,18 +4,25 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/client/call_gate.h"
 #include "common/client/txn/collect_garbage.h"
 #include "common/client/txn/grpc_cluster.h"
 #include "common/client/txn/retries.h"
 #include "common/client/txn/run_scope.h"
 #include "common/client/txn/timed_operation.h"
+#include "common/env/coroutine.h"
 
 namespace tinykv {
 namespace {
 
-// A transaction that is held back keeps half of its time for its work.
-asio::awaitable<absl::Status> AwaitRoom(Services& services) {
-  return services.cluster.AwaitRoom((services.EndFromNow() - services.clock.Now()) / 2);
+// Returns the time at which `limit` has passed from now on.
+Duration TimeAfter(const Services& services, Duration limit) {
+  const Duration now = services.clock.Now();
+  return limit < Duration::max() - now ? now + limit : Duration::max();
+}
+
+asio::awaitable<absl::Status> WaitAt(CallGate& gate, Duration end) {
+  return AwaitCallback<absl::Status>([&gate, end](auto done) { gate.Wait(end, std::move(done)); });
 }
 
 asio::awaitable<absl::Status> ResolveInTime(Services& services, kvrpcpb::LockInfo lock) {
@@ -72,17 +79,27 @@ Database::Database(std::unique_ptr<Owned> owned, const TransactionOptions& optio
 
 Database::~Database() = default;
 
-asio::awaitable<absl::StatusOr<Snapshot>> Database::Read() {
-  if (services_.cluster.IsBackedUp()) TKV_CO_RETURN_IF_ERROR(co_await AwaitRoom(services_));
-  TKV_CO_ASSIGN_OR_RETURN(const uint64_t timestamp,
-                          co_await services_.cluster.TimestampUntil(services_.EndFromNow()));
-  co_return ReadAt(timestamp);
+asio::awaitable<absl::StatusOr<Snapshot>> Database::Read(Duration limit) {
+  const Duration time_limit = TimeAfter(services_, limit);
+  const Duration end = std::min(services_.EndFromNow(), time_limit);
+  CallGate* const gate = services_.cluster.gate();
+  if (gate != nullptr && !gate->TryEnter()) TKV_CO_RETURN_IF_ERROR(co_await WaitAt(*gate, end));
+  const absl::StatusOr<uint64_t> timestamp = co_await services_.cluster.TimestampUntil(end);
+  if (gate != nullptr) gate->Leave();
+  TKV_CO_RETURN_IF_ERROR(timestamp.status());
+  co_return Snapshot(services_, *timestamp, time_limit);
 }
 
-asio::awaitable<absl::StatusOr<std::optional<std::string>>> Database::Get(std::string key) {
+asio::awaitable<absl::StatusOr<std::optional<std::string>>> Database::Get(std::string key,
+                                                                          Duration limit) {
   const void* const coroutine = co_await CallingCoroutine();
   if (RunScope* const scope = services_.scopes->Find(coroutine)) scope->NoteRead(key, key + '\0');
-  const Snapshot newest = ReadAt(Snapshot::kNewestTimestamp);
+  const Duration end = std::min(services_.EndFromNow(), TimeAfter(services_, limit));
+  if (CallGate* const gate = services_.cluster.gate()) {
+    if (!gate->TryEnter()) TKV_CO_RETURN_IF_ERROR(co_await WaitAt(*gate, end));
+    gate->Leave();  // The request counts by itself.
+  }
+  const Snapshot newest(services_, Snapshot::kNewestTimestamp, end);
   co_return co_await newest.Get(std::move(key));
 }
 
@@ -105,42 +122,49 @@ asio::awaitable<absl::StatusOr<uint64_t>> Database::RunWith(IsolationLevel level
   });
 }
 
+asio::awaitable<absl::StatusOr<uint64_t>> Database::RunWithin(Duration limit, Body body,
+                                                              std::optional<IsolationLevel> level) {
+  // Nothing suspends between here and the start of Run().
+  Retries::LimitNext(TimeAfter(services_, limit));
+  auto run = level ? RunWith(*level, std::move(body)) : Run(std::move(body));
+  co_return co_await std::move(run);
+}
+
 asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::Begin() {
   return BeginWith(services_.options.isolation);
 }
 
 asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::BeginWith(
     IsolationLevel level) {
-  if (!services_.cluster.IsBackedUp()) {
-    auto txn = co_await BeginReserved(level, nullptr);
-    // A whole crowd may have asked for timestamps before its first request had to wait.
-    if (!txn.ok() || !services_.cluster.IsBackedUp()) co_return txn;
-  }
-  TKV_CO_RETURN_IF_ERROR(co_await AwaitRoom(services_));
-  co_return co_await BeginReserved(level, nullptr);
+  return BeginAttempt(level, nullptr);
 }
 
 asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::BeginAttemptOf(
     Retries& retries) {
-  const IsolationLevel level = services_.options.isolation;
-  // A repeated attempt is not held back, because other transactions may be waiting for it.
-  auto begin =
-      retries.is_first_attempt() ? BeginWith(level) : BeginReserved(level, retries.reservation());
-  TKV_CO_ASSIGN_OR_RETURN(auto txn, co_await std::move(begin));
+  TKV_CO_ASSIGN_OR_RETURN(auto txn, co_await BeginAttempt(services_.options.isolation, &retries));
   txn->is_repeatable_ = true;
   const void* const coroutine = co_await CallingCoroutine();
   retries.EnterScope(coroutine, *txn);
   co_return txn;
 }
 
-asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::BeginReserved(
-    IsolationLevel level, RangeReservation* reservation) {
+asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::BeginAttempt(
+    IsolationLevel level, const Retries* retries) {
+  const Duration time_limit = retries != nullptr ? retries->limit() : Duration::max();
+  const Duration end = std::min(services_.EndFromNow(), time_limit);
+  // A repeated attempt does not wait, because other transactions may be waiting for it.
+  const bool is_new = retries == nullptr || retries->is_first_attempt();
+  CallGate* const gate = is_new ? services_.cluster.gate() : nullptr;
+  if (gate != nullptr && !gate->TryEnter()) TKV_CO_RETURN_IF_ERROR(co_await WaitAt(*gate, end));
   const Duration began = services_.clock.Now();
-  auto timestamp = reservation != nullptr
-                       ? reservation->Renew()
-                       : services_.cluster.TimestampUntil(services_.EndFromNow());
-  TKV_CO_ASSIGN_OR_RETURN(const uint64_t start, co_await std::move(timestamp));
-  auto txn = std::make_unique<Transaction>(services_, start, began);
+  RangeReservation* const reservation = is_new ? nullptr : retries->reservation();
+  auto timestamp =
+      reservation != nullptr ? reservation->Renew() : services_.cluster.TimestampUntil(end);
+  const absl::StatusOr<uint64_t> start = co_await std::move(timestamp);
+  if (gate != nullptr) gate->Leave();
+  TKV_CO_RETURN_IF_ERROR(start.status());
+  auto txn = std::make_unique<Transaction>(services_, *start, began);
+  txn->time_limit_ = time_limit;
   TKV_CO_RETURN_IF_ERROR(txn->SetIsolation(level));
   co_return txn;
 }

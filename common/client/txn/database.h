@@ -81,14 +81,20 @@ class Database {
   asio::awaitable<absl::StatusOr<uint64_t>> Run(Body body);
   // Does the same at another level than that of the options.
   asio::awaitable<absl::StatusOr<uint64_t>> RunWith(IsolationLevel level, Body body);
+  // Does the same, but gives up when `limit` has passed since the call, whichever step it is in. It
+  // does not interrupt `body`, whose calls then fail.
+  asio::awaitable<absl::StatusOr<uint64_t>> RunWithin(
+      Duration limit, Body body, std::optional<IsolationLevel> level = std::nullopt);
 
-  // Returns a snapshot of the current data.
-  asio::awaitable<absl::StatusOr<Snapshot>> Read();
+  // Returns a snapshot of the current data. This call and all reads of the snapshot give up when
+  // `limit` has passed since the call.
+  asio::awaitable<absl::StatusOr<Snapshot>> Read(Duration limit = Duration::max());
 
   // Returns what a Get() of a new snapshot would return, but usually needs only one round trip.
   // In the body of a serializable transaction, the key counts as read by that transaction.
   // Errors: those of snapshots.
-  asio::awaitable<absl::StatusOr<std::optional<std::string>>> Get(std::string key);
+  asio::awaitable<absl::StatusOr<std::optional<std::string>>> Get(std::string key,
+                                                                  Duration limit = Duration::max());
 
   // Returns a snapshot of past data. `timestamp` is that of an earlier snapshot or commit.
   Snapshot ReadAt(uint64_t timestamp) { return Snapshot(services_, timestamp); }
@@ -142,9 +148,9 @@ class Database {
   // Does what Begin() does, but keeps the transaction from starving. The course has no
   // reservations, so the exercise does not need this.
   asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> BeginAttemptOf(Retries& retries);
-  // Implements the methods that begin a transaction. `reservation` may be null.
-  asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> BeginReserved(
-      IsolationLevel level, RangeReservation* reservation);
+  // Implements the methods that begin a transaction. `retries` is null outside of a run.
+  asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> BeginAttempt(
+      IsolationLevel level, const Retries* retries);
   // Returns the result of a body, or OK if GetForUpdate() has aborted `txn`. Commit() reports that.
   // The course has no pessimistic locks, so the exercise does not need this.
   static absl::Status OwnError(absl::Status result, const Transaction& txn);

@@ -147,9 +147,4 @@ asio::awaitable<absl::StatusOr<TxnResponse>> GrpcCluster::SendWatched(
   return SendToRegion(*connection_, std::move(keys), std::move(request), until, &sent_at);
 }
 
-asio::awaitable<absl::Status> GrpcCluster::AwaitRoom(Duration wait_max) {
-  co_return co_await AwaitCallback<absl::Status>(
-      [&](auto done) { connection_->shortcuts().AwaitRoom(wait_max, std::move(done)); });
-}
-
 }  // namespace tinykv

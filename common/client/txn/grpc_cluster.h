@@ -43,8 +43,7 @@ class GrpcCluster final : public Cluster {
   asio::awaitable<absl::StatusOr<TxnResponse>> SendWatched(KeySpan keys, TxnRequest request,
                                                            Duration until,
                                                            std::atomic<Duration>& sent_at) override;
-  bool IsBackedUp() const override { return connection_->shortcuts().IsBackedUp(); }
-  asio::awaitable<absl::Status> AwaitRoom(Duration wait_max) override;
+  CallGate* gate() override { return &connection_->gate(); }
   asio::awaitable<absl::StatusOr<kvextpb::RangesResponse>> SendRanges(
       kvextpb::RangesRequest request, Duration until) override;
 

@@ -29,7 +29,16 @@ constexpr Duration kUsualTimePerKey = std::chrono::milliseconds(1);
 constexpr int kConflictsOfCrowd = 3;
 constexpr Duration kAbsenceMax = std::chrono::seconds(30);
 
+thread_local Duration next_limit = Duration::max();
+
 }  // namespace
+
+Retries::Retries(Services& services)
+    : services_(services),
+      limit_(std::exchange(next_limit, Duration::max())),
+      schedule_(services.NewSchedule(limit_)) {}
+
+void Retries::LimitNext(Duration limit) { next_limit = limit; }
 
 asio::awaitable<bool> Retries::Wait(absl::Status conflict) {
   const std::optional<Duration> pause = schedule_.NextPause(services_.clock.Now());
@@ -54,7 +63,7 @@ asio::awaitable<bool> Retries::Wait(absl::Status conflict) {
   if (reservation() != nullptr) {
     turn_.reset();  // The stores keep the order now, and the owner of a turn may wait for this one.
     co_await SleepFor(services_.executor, services_.options.backoff_min);
-  } else if (HasTurnFor(ConflictKeyOf(conflict))) {
+  } else if (is_limited() || HasTurnFor(ConflictKeyOf(conflict))) {
     if (crowded > 2 * kPauseMax) {
       co_await SleepFor(services_.executor, draw(crowded));
     } else if (attempts > kAttemptsWithoutPause) {
@@ -69,13 +78,14 @@ asio::awaitable<bool> Retries::Wait(absl::Status conflict) {
 absl::Status Retries::CheckTurn(const WriteBuffer& writes) {
   keys_.clear();
   for (const auto& [key, write] : writes) keys_.push_back(key);
-  if (turn_ || reservation() != nullptr) return absl::OkStatus();
+  if (turn_ || reservation() != nullptr || is_limited()) return absl::OkStatus();
   const std::optional<std::string> key = services_.turns.FindTaken(writes);
   return key ? Conflict(*key, "other transactions wait for the key") : absl::OkStatus();
 }
 
 bool Retries::WantsTurn() const {
-  if (services_.locking == nullptr || turn_ || reservation() != nullptr) return false;
+  if (services_.locking == nullptr || turn_ || reservation() != nullptr || is_limited())
+    return false;
   if (keys_.size() < 2 || keys_.size() > kEarlyTurnKeysMax) return false;
   return services_.cluster.GroupByRegion({keys_.front(), keys_.back()}).size() > 1;
 }
@@ -94,7 +104,7 @@ Duration Retries::EndOfCommit() const {
 }
 
 void Retries::NoteConflict(const Transaction& txn, Duration commit_began) {
-  if (services_.locking == nullptr) return;
+  if (services_.locking == nullptr || is_limited()) return;
   if (reservation_ == nullptr) reservation_ = services_.locking->NewReservation();
   reservation_->NoteConflict(txn, commit_began);
 }

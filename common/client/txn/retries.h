@@ -21,7 +21,12 @@ namespace tinykv {
 class Retries {
  public:
   // The time begins now. `services` must outlive this object.
-  explicit Retries(Services& services) : services_(services), schedule_(services.NewSchedule()) {}
+  explicit Retries(Services& services);
+
+  // Gives the next Retries of this thread a time at which its whole run ends. Students write Run(),
+  // so it cannot pass one on. Such a run waits for no turn and no reservation, which have no limit.
+  static void LimitNext(Duration limit);
+  Duration limit() const { return limit_; }
 
   // Waits until the next attempt makes sense. `conflict` is the error of the last one. Returns
   // false if the time is over.
@@ -59,10 +64,12 @@ class Retries {
   void NoteCommitTime(Duration time) { commit_time_ = time; }
 
  private:
+  bool is_limited() const { return limit_ != Duration::max(); }
   // Returns whether this transaction has its turn for a key, or for any key if `key` is empty.
   bool HasTurnFor(const std::string& key) const;
 
   Services& services_;
+  const Duration limit_;
   RetrySchedule schedule_;
   Keys keys_;                                      // of the last attempt
   std::optional<Turns::Turn> turn_;                // for the keys of an earlier attempt

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/client/failed_attempts.h"
 #include "common/client/txn/run_scope.h"
 #include "common/client/txn/txn_status.h"
 #include "common/env/coroutine.h"
@@ -82,9 +83,12 @@ ClientOptions Services::Limits() const {
 
 Duration Services::EndFromNow() const { return EndOfCall(Limits(), clock.Now()); }
 
-RetrySchedule Services::NewSchedule() {
+RetrySchedule Services::NewSchedule(Duration limit) {
+  std::optional<Duration> until;
+  if (end_ != nullptr) until = end_->load();
+  if (limit != Duration::max()) until = std::min(limit, until.value_or(EndFromNow()));
   return RetrySchedule(Limits(), options.seed + schedules.fetch_add(1, std::memory_order_relaxed),
-                       clock.Now(), end_ != nullptr ? std::optional(end_->load()) : std::nullopt);
+                       clock.Now(), until);
 }
 
 asio::awaitable<absl::Status> Services::PauseAfter(absl::Status result, RetrySchedule& schedule) {
@@ -96,17 +100,23 @@ asio::awaitable<absl::Status> Services::PauseAfter(absl::Status result, RetrySch
   // The requests of transactions can be repeated even if it is unknown whether a store got them.
   const bool is_worth_it = absl::IsUnavailable(result) || absl::IsDeadlineExceeded(result);
   if (!is_worth_it) co_return result;
+  const bool is_overloaded = BackoffOf(result) > Duration::zero();
   // A call tries a full store for most of its deadline. A short repetition would add nothing.
   if (IsDiskFull(result) && schedule.Remaining(now) < options.deadline / 2) co_return result;
   // A late request would only add to an overload, and its result could remain unknown.
-  if (BackoffOf(result) > Duration::zero() &&
-      schedule.Remaining(now) < std::min(options.deadline / 2, kOverloadedCallMin)) {
-    co_return result;
+  std::optional<Duration> pause;
+  if (!is_overloaded ||
+      schedule.Remaining(now) >= std::min(options.deadline / 2, kOverloadedCallMin)) {
+    pause = IsDiskFull(result) || is_overloaded ? schedule.PauseAfter(result, now)
+                                                : schedule.NextPause(now);
   }
-  const std::optional<Duration> pause =
-      IsDiskFull(result) ? schedule.PauseAfter(result, now) : schedule.NextPause(now);
   if (!pause && MessageOf(result) == "the keys belong to several regions") {
     co_return Unavailable("the deadline has passed while the region of the keys was being split");
+  }
+  // The error of a real cluster tells only the time of the last call.
+  if (!pause && schedule.attempts() > 1 && cluster.time_limit() != nullptr && !IsDiskFull(result)) {
+    co_return WithMessage(result, Concat(MessageOf(result), "; in all, the operation has waited ",
+                                         SecondsText(schedule.Elapsed(now))));
   }
   if (!pause) co_return result;
   co_await SleepFor(executor, *pause);

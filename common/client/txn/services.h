@@ -38,8 +38,9 @@ struct Services {
   // Returns the deadline of an operation that starts now.
   Duration EndFromNow() const;
 
-  // Returns a schedule for the attempts of an operation that starts now.
-  RetrySchedule NewSchedule();
+  // Returns a schedule for the attempts of an operation that starts now. It ends at the time
+  // `limit` at the latest.
+  RetrySchedule NewSchedule(Duration limit = Duration::max());
 
   // Waits before the next attempt. `result` is that of the last one: if it is OK, an obstacle was
   // removed, and the next attempt can start at once. Returns `result` if there must be no other

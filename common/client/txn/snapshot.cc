@@ -47,7 +47,7 @@ asio::awaitable<absl::StatusOr<std::optional<std::string>>> Snapshot::Get(std::s
     if (own != writes_->end() && own->second.op == kvrpcpb::Op::Del) co_return std::nullopt;
   }
   if (reads_ != nullptr) reads_->Add(key, After(key));
-  TimedOperation operation(*services_);
+  TimedOperation operation(*services_, *this);
   Services& services = operation.services();
   kvrpcpb::GetRequest request;
   request.set_key(key);
@@ -106,7 +106,7 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadKeys(
     std::vector<std::string> keys) const {
   Page found;
   kvrpcpb::Context context;
-  TimedOperation operation(*services_);
+  TimedOperation operation(*services_, *this);
   Services& services = operation.services();
   RetrySchedule schedule = services.NewSchedule();
   while (!keys.empty()) {
@@ -195,7 +195,7 @@ asio::awaitable<absl::StatusOr<kvrpcpb::ScanResponse>> Snapshot::ReadPage(
   request.set_limit(pairs_max);
   request.set_version(timestamp_);
   request.set_accepts_packed(true);
-  TimedOperation operation(*services_);
+  TimedOperation operation(*services_, *this);
   Services& services = operation.services();
   RetrySchedule schedule = services.NewSchedule();
   while (true) {

@@ -39,7 +39,8 @@ struct Services;
 class Snapshot {
  public:
   // The snapshot contains what was committed at `timestamp` or before.
-  Snapshot(Services& services, uint64_t timestamp) : services_(&services), timestamp_(timestamp) {}
+  Snapshot(Services& services, uint64_t timestamp, Duration time_limit = Duration::max())
+      : services_(&services), timestamp_(timestamp), time_limit_(time_limit) {}
 
   static constexpr size_t kNoLimit = std::numeric_limits<size_t>::max();
   // A Get() at this timestamp finds the newest version. One at the largest timestamp would pass a
@@ -50,6 +51,8 @@ class Snapshot {
   using Visitor = std::function<void(std::string_view key, std::string_view value)>;
 
   uint64_t timestamp() const { return timestamp_; }
+  // Returns the time at which all calls of this object give up. Most have Duration::max().
+  Duration time_limit() const { return time_limit_; }
 
   // Returns the value, or nullopt if the key does not exist.
   asio::awaitable<absl::StatusOr<std::optional<std::string>>> Get(std::string key) const;
@@ -125,6 +128,7 @@ class Snapshot {
 
   Services* services_;  // never null
   uint64_t timestamp_;
+  Duration time_limit_ = Duration::max();
   // Reads see these writes. Null if the snapshot does not belong to a transaction.
   std::shared_ptr<const WriteBuffer> writes_ = nullptr;
   std::shared_ptr<RecordedReads> reads_ = nullptr;

@@ -63,10 +63,14 @@ std::shared_ptr<Committer> NewTimedCommitter(const std::shared_ptr<TimedCommit>&
 
 }  // namespace
 
-TimedOperation::TimedOperation(Services& shared, Duration end)
+TimedOperation::TimedOperation(Services& shared, Duration end, Duration limit)
     : shared_(shared),
-      end_(end),
+      limit_(limit),
+      end_(std::min(end, limit)),
       services_(shared, *this, shared.cluster.time_limit() != nullptr ? &end_ : nullptr) {}
+
+TimedOperation::TimedOperation(Services& shared, const Snapshot& reader)
+    : TimedOperation(shared, shared.EndFromNow(), reader.time_limit()) {}
 
 Duration TimedOperation::EndOfRequests() const {
   return end_.load() + std::min(shared_.options.deadline / kGraceShare, kGraceMax);
@@ -94,7 +98,7 @@ asio::awaitable<absl::StatusOr<TxnResponse>> TimedOperation::Send(KeySpan keys,
 }
 
 TimedCommit::TimedCommit(Services& shared, const Transaction& txn, Duration end)
-    : TimedOperation(shared, end),
+    : TimedOperation(shared, end, txn.time_limit()),
       start_(txn.start_timestamp()),
       locked_(LockedKeysOf(txn)),
       traces_(txn.locks() != nullptr ? 1 : 0),

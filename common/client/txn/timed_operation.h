@@ -29,13 +29,15 @@
 
 namespace tinykv {
 
+class Snapshot;
 class Transaction;
 
 class TimedOperation : public Cluster {
  public:
   // Begins an operation that ends at the time `end`, or after the usual deadline. `shared` must
-  // outlive it.
-  TimedOperation(Services& shared, Duration end);
+  // outlive it. Nothing extends it beyond `limit`, or beyond the time limit of `reader`.
+  TimedOperation(Services& shared, Duration end, Duration limit = Duration::max());
+  TimedOperation(Services& shared, const Snapshot& reader);
   explicit TimedOperation(Services& shared) : TimedOperation(shared, shared.EndFromNow()) {}
 
   Services& services() { return services_; }
@@ -62,7 +64,7 @@ class TimedOperation : public Cluster {
   }
 
   // Counts the deadline from now.
-  void Renew() { end_.store(shared_.EndFromNow()); }
+  void Renew() { end_.store(std::min(shared_.EndFromNow(), limit_)); }
   // If the deadline has passed, gives the next requests their half second again.
   void RenewGrace() { end_.store(std::max(end_.load(), shared_.clock.Now())); }
 
@@ -70,6 +72,7 @@ class TimedOperation : public Cluster {
   Duration EndOfRequests() const;
 
   Services& shared_;
+  const Duration limit_;
   std::atomic<Duration> end_;
   Services services_;
 };

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/client/failed_attempts.h"
 #include "common/client/retry_schedule.h"
 #include "common/env/burst.h"
 #include "common/env/coroutine.h"
@@ -40,7 +41,11 @@ asio::awaitable<absl::StatusOr<uint64_t>> TimestampClient::Get(std::optional<Dur
       schedule.emplace(options_, options_.seed + ++calls_, began, end);
     }
     const auto pause = schedule->NextPause(options_.clock->Now());
-    if (!pause) co_return timestamp;
+    if (!pause) {
+      const std::string waited = SecondsText(options_.clock->Now() - began);
+      co_return Annotate(timestamp.status(),
+                         Concat("no scheduler has given a timestamp in ", waited));
+    }
     co_await SleepFor(*options_.executor, *pause);
   }
 }
@@ -112,7 +117,10 @@ asio::awaitable<absl::Status> TimestampClient::Serve(std::vector<Caller> callers
 asio::awaitable<absl::StatusOr<uint64_t>> TimestampClient::Ask(uint32_t count, Duration until) {
   // This also keeps the list of members fresh while one stream lasts.
   const Duration search_end = std::min(until, options_.clock->Now() + kTimestampTimeoutMax);
-  TKV_CO_ASSIGN_OR_RETURN(const auto* leader, co_await connection_->FindLeader(search_end));
+  std::string asked;
+  const auto found = co_await connection_->FindLeader(search_end, &asked);
+  if (!found.ok()) co_return WithOtherErrors(asked, found.status());
+  const SchedulerConnection::Member* const leader = *found;
   if (stream_ != nullptr && leader != leader_) DropStream();
   if (std::exchange(leader_, leader) != leader) last_wait_ = {};
   // An overloaded scheduler keeps a request in its queue, and a repeated one would start at the
@@ -140,10 +148,21 @@ asio::awaitable<absl::StatusOr<uint64_t>> TimestampClient::Ask(uint32_t count, D
     status = Unavailable(leader_->address, ": the scheduler has sent ", response->count(),
                          " timestamps instead of ", count);
   }
-  if (status.ok()) co_return ToNumber(response->timestamp());
+  if (status.ok()) {
+    errors_.clear();
+    co_return ToNumber(response->timestamp());
+  }
   leader_->link->Doubt();
   DropStream();
-  co_return status;
+  co_return WithOtherErrors(leader->address, status);
+}
+
+absl::Status TimestampClient::WithOtherErrors(const std::string& address,
+                                              const absl::Status& error) {
+  errors_[address] = MessageOf(error);
+  std::string text;
+  for (const auto& [server, last] : errors_) text += Concat(text.empty() ? "" : "; ", last);
+  return WithMessage(error, text);
 }
 
 void TimestampClient::DropStream() {

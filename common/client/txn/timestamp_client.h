@@ -6,8 +6,10 @@
 
 #include <atomic>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -64,6 +66,8 @@ class TimestampClient {
   // Returns the highest of `count` new timestamps.
   asio::awaitable<absl::StatusOr<uint64_t>> Ask(uint32_t count, Duration until);
   void DropStream();
+  // Returns the error of an attempt at `address`, with the last errors of all other schedulers.
+  absl::Status WithOtherErrors(const std::string& address, const absl::Status& error);
 
   const ClientOptions options_;
   const std::unique_ptr<SchedulerConnection> connection_;
@@ -76,8 +80,9 @@ class TimestampClient {
 
   // Only Serve() uses these. There is one at a time.
   const SchedulerConnection::Member* leader_ = nullptr;
-  std::shared_ptr<TimestampStream> stream_;  // null if there is no connection
-  Duration last_wait_ = {};                  // `leader_` has announced this wait.
+  std::shared_ptr<TimestampStream> stream_;    // null if there is no connection
+  Duration last_wait_ = {};                    // `leader_` has announced this wait.
+  std::map<std::string, std::string> errors_;  // since the last timestamp, by address
 };
 
 }  // namespace tinykv
