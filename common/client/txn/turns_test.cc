@@ -19,19 +19,16 @@ namespace {
 
 class TurnsTest : public testing::Test {
  protected:
-  void RunAll() {
-    while (executor_.RunOne()) {
-    }
-  }
+  void RunAll() { executor_.RunUntilIdle(); }
 
   // Starts a transaction that notes its name when it gets its turn, and keeps the turn in turns_.
-  void Start(const std::string& name, const Keys& keys) {
-    sim::Spawn(executor_, Take(*turns_, name, keys));
+  void Start(const std::string& name, const Keys& keys, const Keys& read = {}) {
+    sim::Spawn(executor_, Take(*turns_, name, keys, read));
     RunAll();
   }
 
-  asio::awaitable<bool> Take(Turns& turns, std::string name, Keys keys) {
-    Turns::Turn turn = co_await turns.Wait(std::move(keys));
+  asio::awaitable<bool> Take(Turns& turns, std::string name, Keys keys, Keys read) {
+    Turns::Turn turn = co_await turns.Wait(std::move(keys), std::move(read));
     order_.push_back(name);
     held_.emplace(name, std::move(turn));
     co_return true;
@@ -63,6 +60,20 @@ TEST_F(TurnsTest, BeginWhenAllKeysAreFree) {
   EXPECT_EQ(order_, (Names{"first", "other", "second", "third"}));
 }
 
+TEST_F(TurnsTest, AreSharedByReadersWhoStopAWriterOnlyBriefly) {
+  Start("first", {"a"}, {"r"});
+  Start("second", {"b"}, {"r"});
+  Start("writer", {"r"});
+  executor_.RunFor(Turns::kReadingTime / 2);
+  Start("third", {"c"}, {"r"});
+  End("second");
+  EXPECT_EQ(order_, (Names{"first", "second"}));
+  executor_.RunFor(Turns::kReadingTime / 2);
+  EXPECT_EQ(order_, (Names{"first", "second", "writer"}));
+  End("writer");
+  EXPECT_EQ(order_.back(), "third");
+}
+
 TEST_F(TurnsTest, AreTakenWhileATransactionNeedsTheKey) {
   const WriteBuffer writes = {{"b", {}}, {"c", {}}};
   EXPECT_EQ(turns_->FindTaken(writes), std::nullopt);
@@ -82,9 +93,6 @@ TEST_F(TurnsTest, DestroyWaitingTransactions) {
   sim::Spawn(executor_, wait(*turns_, {"a"}, witness));
   RunAll();
   EXPECT_EQ(witness.use_count(), 2);
-  // The first turn would have to end before the destructor begins, so it never ends.
-  [[maybe_unused]] static const auto* const kEndless =
-      new Turns::Turn(std::move(held_.at("first")));
   turns_.reset();
   RunAll();
   EXPECT_EQ(witness.use_count(), 1);
