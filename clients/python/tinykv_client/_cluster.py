@@ -1,6 +1,7 @@
 """Holds what the transactions of a database share, and handles exit and fork."""
 
 import atexit
+import itertools
 import math
 import os
 import weakref
@@ -97,6 +98,8 @@ class Cluster:
         self.heartbeats = Heartbeats(self.router, self.blocking, options.lock_ttl)
         self.locks = Locks(self.router, self.scheduler, self.heartbeats.has)
         self.turns = Turns()
+        self.lanes = Turns()  # Transactions wait here before they ask for their first locks.
+        self.lane_numbers = itertools.count()
         self.polling_streams: set[object] = set()
         self.has_encoded_bounds = False  # Raw requests find this out.
         self.is_inherited = False  # It belongs to the parent of this process.

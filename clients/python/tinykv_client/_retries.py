@@ -92,7 +92,7 @@ class Retries:
             end = body_ended or time.monotonic()
             body_seconds = (txn.commit_began or end) - txn.began
             self._reservation.note_conflict(end - txn.began, body_seconds, txn.is_serializable)
-        key = conflict.key if conflict.key in txn.keys() else None  # A read needs no turn.
+        key = conflict.key if conflict.key in txn.keys() else None
         crowded = min(self._conflicts**2 * commit_seconds, _CROWDED_SECONDS_MAX)
         usual = _USUAL_COMMIT_SECONDS + len(txn.keys()) * _USUAL_SECONDS_PER_KEY
         slowness = commit_seconds // usual
@@ -107,12 +107,13 @@ class Retries:
             reservation.include(txn.timestamp, time.monotonic() - txn.began, used)
             # The stores keep the order now, and the owner of a turn may wait for this transaction.
             self._end_turn()
-        elif self._turn is None or (key and key not in self._turn.keys):
+        elif self._turn is None or (key and key not in self._turn.written):
             self._end_turn()
             keys = {*txn.keys()[:_KEYS_OF_TURN_MAX], *filter(None, [key])}
-            self._turn = Turn(txn.cluster.turns, keys)
-            txn.cluster.turns.join(self._turn)
-            await job.runtime.wait_for(self._turn.has_come, job.timeout - job.elapsed)
+            reads = txn.reads[:_KEYS_OF_TURN_MAX]
+            read = {one.start for one in reads if one.end == one.start + b"\0"}
+            self._turn = Turn(txn.cluster.turns, keys, read)
+            await self._turn.wait(job.runtime, job.timeout - job.elapsed)
         elif crowded > 2 * _PAUSE_SECONDS_MAX:
             await job.spread(crowded, share=0.5)
         await job.pause(conflict, is_hasty=True, seconds_max=_PAUSE_SECONDS_MAX)

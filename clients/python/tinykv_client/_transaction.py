@@ -29,6 +29,7 @@ from ._reads import Cursor, Pages, PageSizes, Reader, checked_keys
 from ._router import SeveralRegions
 from ._runtime import Runtime
 from ._serializable import Reservation, merged
+from ._turns import Turn
 from ._writes import WriteBuffer
 
 DEFAULT_LOCK_WAIT = 10.0
@@ -36,6 +37,8 @@ DEFAULT_LOCK_WAIT = 10.0
 # A request waits this long in the store. Its repetition gets the same place in the queue.
 _WAIT_IN_STORE_SECONDS = 0.5
 _KEYS_PER_LOCK_REQUEST_MAX = 256
+# A database has this many requests for the same first locks in the stores. The others wait in it.
+_LANES = 8
 
 _COUNTER = re.compile(rb"(-?)0*([0-9]{1,19})")
 _COUNTER_MIN, _COUNTER_MAX = -(2**63), 2**63 - 1
@@ -68,6 +71,8 @@ class Txn(Reader):
         self._newest: dict[bytes, tuple[bytes | None, int]] = {}
         self._to_release: set[bytes] = set()
         self._lifetime: Lifetime | None = None
+        self._lane: Turn | None = None
+        self._has_reservation = False
 
     @staticmethod
     async def begin(
@@ -82,7 +87,9 @@ class Txn(Reader):
             start = await cluster.scheduler.timestamp(cluster.job(runtime))
         else:
             start = await reservation.renew(runtime)
-        return Txn(cluster, runtime, start, began, level)
+        txn = Txn(cluster, runtime, start, began, level)
+        txn._has_reservation = reservation is not None
+        return txn
 
     @property
     def is_serializable(self) -> bool:
@@ -181,6 +188,7 @@ class Txn(Reader):
         if missing := sorted(key for key in wanted if key not in self._newest):
             try:
                 await self._acquire(missing, wait)
+                self._leave_lane()
             except BaseException as error:
                 await self.fail(error, call)
                 raise
@@ -332,10 +340,11 @@ class Txn(Reader):
 
     async def _acquire(self, keys: Keys, wait: float) -> None:
         """Locks one region after the other. In parallel, two such calls could deadlock."""
-        job, began = self.cluster.job(self.runtime), time.monotonic()
+        began = time.monotonic()
         written = {key for key in keys if key in self._values or key in self._locked}
         self._locked.update(keys)
-        at = 0
+        await self._wait_in_lane(keys, wait)
+        job, at = self.cluster.job(self.runtime), 0
         while ahead := keys[at : at + _KEYS_PER_LOCK_REQUEST_MAX]:
             batch = (await split(self.cluster.router, job, ahead))[0]
             self.check_open()  # Another task may have rolled back.
@@ -344,6 +353,10 @@ class Txn(Reader):
                 response = await self._wait_for_locks(job, batch, began, began + wait)
             except SeveralRegions:
                 continue
+            except (UnavailableError, DeadlockError):
+                if pb.KV_LOCK not in job.unanswered:  # The store has granted none of these locks.
+                    self._to_release -= set(batch).difference(self._newest)
+                raise
             granted: list[pb.LockResponse | pb.LockedValue] = [response, *response.more]
             for key, newest in zip(batch, granted, strict=False):
                 if key in written and newest.commit_version:
@@ -353,6 +366,21 @@ class Txn(Reader):
                 self._newest[key] = (value, max(self.timestamp, newest.commit_version))
                 at += 1
             job.renew()
+
+    async def _wait_in_lane(self, keys: Keys, seconds: float) -> None:
+        """Lets the first request for locks wait here, where that costs nothing."""
+        if self._lane is not None:
+            self._leave_lane()  # With a second call, a deadlock is possible. Only stores find it.
+        elif not self._has_reservation:  # Earlier requests may be waiting for the reservation.
+            number = next(self.cluster.lane_numbers) % _LANES
+            name = b"%d %d" % (number, hash(tuple(keys)))
+            self._lane = Turn(self.cluster.lanes, {name})
+            await self._lane.wait(self.runtime, seconds)
+
+    def _leave_lane(self) -> None:
+        if self._lane is not None:
+            self._lane.has_come.set()
+            self._lane.end()
 
     async def _wait_for_locks(
         self, job: Job, keys: Keys, began: float, until: float
@@ -393,6 +421,9 @@ class Txn(Reader):
                 return response
             if owner and time.monotonic() >= until:
                 raise _obstacle(keys, response)
+            if response.pause_ms:
+                remaining = max(until - time.monotonic(), 0)
+                await self.runtime.sleep(min(response.pause_ms / 1000, remaining))
             # Others could overtake during a pause. It is needed only if the store has not waited.
             has_waited = time.monotonic() - sent >= wait / 2
             if owner and (has_waited or job.elapsed > job.timeout / 4):
@@ -408,6 +439,7 @@ class Txn(Reader):
         cluster = self.cluster
         if cluster.is_inherited:
             return
+        self._leave_lane()
         cluster.heartbeats.end(self.timestamp)
         keys = sorted(self._to_release)
         roll_back = partial(cluster.roll_back, keys=keys, start=self.timestamp)
