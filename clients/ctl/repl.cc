@@ -11,14 +11,23 @@
 namespace tinykv::ctl {
 namespace {
 
-// Line parses one line of input: `app` defines the commands, and `arguments` receives the result.
+// Line parses lines of input: `app` defines the commands, and `arguments` receives the result.
+// Creating it takes several times as long as a command, so a session has only one.
 struct Line {
   explicit Line(const Additions& additions) : app("", "") {
     app.require_subcommand(0, 1);  // A key or a value may be equal to the name of a command.
     AddAllCommands(app, arguments, additions);
+    defaults = arguments;
+  }
+
+  // Forgets the last line.
+  void Reset() {
+    app.clear();
+    arguments = defaults;
   }
 
   Arguments arguments;
+  Arguments defaults;
   CLI::App app;
 };
 
@@ -28,13 +37,12 @@ std::vector<const CLI::App*> Commands(const Line& line) {
       [](const CLI::App* command) { return command->get_name() != "raw"; });
 }
 
-void PrintHelp(Session& session) {
+void PrintHelp(Session& session, const Line& line) {
   const auto print = [&](const std::string& name, const std::string& what) {
     std::string padded = name;
     padded.resize(std::max<size_t>(name.size() + 1, 10), ' ');
     session.out << "  " << padded << what << '\n';
   };
-  const Line line(session.additions);
   for (const CLI::App* command : Commands(line)) {
     print(command->get_name(), command->get_description());
   }
@@ -43,10 +51,8 @@ void PrintHelp(Session& session) {
   session.out << "Example: put \"two words\" caf\\xc3\\xa9\n";
 }
 
-}  // namespace
-
-ExitCode RunWords(Session& session, std::vector<std::string> words) {
-  Line line(session.additions);
+ExitCode ParseAndRun(Session& session, Line& line, std::vector<std::string> words) {
+  line.Reset();
   const std::string& command = words.front();
   if (line.app.get_subcommands([&](auto* known) { return known->check_name(command); }).empty()) {
     const std::string guess = SuggestionFor(line.app, words);
@@ -68,6 +74,13 @@ ExitCode RunWords(Session& session, std::vector<std::string> words) {
   return RunCommand(session, line.arguments);
 }
 
+}  // namespace
+
+ExitCode RunWords(Session& session, std::vector<std::string> words) {
+  Line line(session.additions);
+  return ParseAndRun(session, line, std::move(words));
+}
+
 LineSource LinesOf(std::istream& script) {
   return [&script, is_first = true]() mutable -> std::optional<std::string> {
     constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
@@ -87,6 +100,7 @@ LineSource LinesOf(std::istream& script) {
 
 ExitCode RunRepl(Session& session, const LineSource& next_line) {
   ExitCode result = ExitCode::kOk;
+  Line parser(session.additions);
   while (const auto line = next_line()) {
     auto words = SplitLine(*line);
     if (!words.ok()) {
@@ -102,14 +116,15 @@ ExitCode RunRepl(Session& session, const LineSource& next_line) {
           FailedPrecondition("this session has no transactions; run tinykv-ctl txn"));
     }
     if (command == "help" && words->size() == 1) {
-      PrintHelp(session);
+      PrintHelp(session, parser);
       continue;
     }
     if (command == "help") {
       words->erase(words->begin());
       words->push_back("--help");
     }
-    if (RunWords(session, *std::move(words)) == ExitCode::kError) result = ExitCode::kError;
+    if (ParseAndRun(session, parser, *std::move(words)) == ExitCode::kError)
+      result = ExitCode::kError;
     session.out.flush();
   }
   return result;

@@ -391,6 +391,14 @@ TEST_F(TinyKvCtl, GoesOnAfterAnErrorInASession) {
   EXPECT_NE(r.out.find("--limit"), std::string::npos) << r.out;
 }
 
+TEST_F(TinyKvCtl, KeepsNothingOfALineForTheNextOne) {
+  const Result r = Run({},
+                       "put a 1 --cf lock\nput a 2\nput b 3\nscan a --prefix --keys-only\n"
+                       "scan --count --wrong\nscan\nget\nget b\n");
+  EXPECT_EQ(r.out, "ok\nok\nok\na\na\t2\nb\t3\n3\n");
+  EXPECT_TRUE(Contains(r.err, "KEY is required"));
+}
+
 TEST_F(TinyKvCtl, FindsWhatUpHasStartedHereOrAbove) {
   folder_ = Path("checkout/deep/inside");
   std::filesystem::create_directories(folder_);
