@@ -20,6 +20,7 @@ tinykv_library(common_client
     region_change.cc
     region_reader.cc
     region_report_stream.cc
+    removed_stores.cc
     retry_schedule.cc
     scheduler_connection.cc
     scheduler_members.cc
@@ -40,6 +41,7 @@ tinykv_test(common_client_test
     region_client_test.cc
     region_routes_test.cc
     raw_client_test.cc
+    removed_stores_test.cc
     retry_schedule_test.cc
     scan_regions_test.cc
     server_link_test.cc

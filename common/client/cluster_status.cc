@@ -9,6 +9,7 @@
 #include "common/base/status.h"
 #include "common/client/connection.h"
 #include "common/client/key_at_bound.h"
+#include "common/client/removed_stores.h"
 #include "common/client/store_routes.h"
 #include "common/storage/region_keys.h"
 
@@ -102,6 +103,9 @@ class Survey {
       return a.store_id - 1 < b.store_id - 1;  // 0 - 1 wraps around, so the id 0 comes last.
     });
     std::vector<RegionLeader> regions = Regions();
+    ClientOptions brief = OptionsOfRound(/*is_only_store=*/false);
+    brief.deadline = std::min<Duration>(brief.deadline / 2, std::chrono::seconds(2));
+    stores_ = WithoutRemovedStores({.stores = std::move(stores_), .regions = regions}, brief);
     return {.stores = std::move(stores_), .regions = std::move(regions)};
   }
 
@@ -232,9 +236,7 @@ bool ClusterStatus::IsWhole() const {
   return !regions.empty() &&
          std::all_of(regions.begin(), regions.end(),
                      [](const RegionLeader& region) { return region.store_id != 0; }) &&
-         std::all_of(stores.begin(), stores.end(), [](const StoreCondition& store) {
-           return store.error.ok() && store.status.stopped().empty();
-         });
+         std::ranges::all_of(stores, &StoreCondition::Works);
 }
 
 bool ClusterStatus::HasTransactions() const {

@@ -22,6 +22,8 @@ struct StoreCondition {
   uint64_t store_id = 0;    // 0 if the id is unknown
   absl::Status error = {};  // why the store did not answer
   kvrpcpb::StoreStatusResponse status = {};
+
+  bool Works() const { return error.ok() && status.stopped().empty(); }
 };
 
 struct RegionLeader {
@@ -56,8 +58,8 @@ bool IsReplaced(const metapb::Region& old,
                 absl::FunctionRef<const metapb::Region*(std::string_view key)> find);
 
 // Asks the stores in options.address, and all stores that they name, once each and without retries.
-// The answers come from slightly different times.
-// Errors: kInvalidArgument, naming the option; kFailedPrecondition if the addresses lead to
+// The answers come from slightly different times. Stores that the scheduler has removed are left
+// out. Errors: kInvalidArgument, naming the option; kFailedPrecondition if the addresses lead to
 // different clusters, none of which the client has met before. A store that does not answer, or
 // whose address a server of another cluster has got, is not an error: its StoreCondition says why.
 absl::StatusOr<ClusterStatus> ReadClusterStatus(const ClientOptions& options);
