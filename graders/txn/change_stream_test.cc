@@ -84,13 +84,15 @@ class WatchedWorld {
     co_return true;
   }
 
-  // Each call uses a new stream, which knows only the timestamp of the last one.
+  // Half of the calls use a new stream, which knows only the timestamp of the last one.
   asio::awaitable<bool> Watch(Database& database, std::string start, std::string end,
                               bool ends_when_idle) {
     const WatchOptions options = {.interval = std::chrono::milliseconds(10),
-                                  .batch_bytes_max = random_.OneIn(3) ? size_t{200} : 1 << 20};
+                                  .batch_bytes_max = random_.OneIn(3) ? size_t{200} : 1 << 20,
+                                  .disk_bytes_max = random_.Uniform(3) * 1000};
+    ChangeStream stream = database.Watch(start, end, timestamp_, options);
     for (int calls = 0; calls < (ends_when_idle ? 200 : 40); ++calls) {
-      ChangeStream stream = database.Watch(start, end, timestamp_, options);
+      if (calls % 2 == 0) stream = database.Watch(start, end, timestamp_, options);
       const auto changes = co_await stream.Next();
       timestamp_ = stream.timestamp();
       if (!changes.ok()) continue;
@@ -175,6 +177,24 @@ TEST_F(CalmChanges, ComeInPagesAndThenWithoutReadingTheWholeRange) {
   const int64_t steps = storage_.seen().iterator_steps;
   EXPECT_EQ(Run(stream.Next())->size(), 2u);
   EXPECT_LT(storage_.seen().iterator_steps - steps, 20);
+}
+
+TEST_F(CalmChanges, AreReadOnlyOnceHoweverLargeTheBacklog) {
+  for (int i = 0; i < 50; ++i) PutKeys(5);
+  ChangeStream in_memory = database_.Watch("", "", 0);
+  const std::vector<Change> all = Run(in_memory.Next()).value();
+  ChangeStream stream = database_.Watch("", "", 0, {.batch_bytes_max = 2000});
+  std::vector<Change> received = Run(stream.Next()).value();
+  ASSERT_LT(received.size(), all.size() / 5);
+  ChangeStream copy = stream;
+  EXPECT_EQ(Run(copy.Next())->front(), all[received.size()]);
+  const int64_t steps = storage_.seen().iterator_steps;
+  for (size_t calls = 0; calls < all.size() && received.size() < all.size(); ++calls) {
+    const std::vector<Change> changes = Run(stream.Next()).value();
+    received.insert(received.end(), changes.begin(), changes.end());
+  }
+  EXPECT_EQ(LinesOf(received), LinesOf(all));
+  EXPECT_EQ(storage_.seen().iterator_steps, steps);
 }
 
 TEST_F(CalmChanges, AreAnErrorIfSomeMayBeDeleted) {

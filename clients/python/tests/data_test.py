@@ -8,7 +8,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 import tinykv_client as tkv
-from tinykv_client import _changes, _keys
+from tinykv_client import _backlog, _keys
 
 from .tools import ctl, locked_keys, split
 
@@ -129,7 +129,7 @@ def test_snapshots_show_the_past(db, address):
 
 
 def test_a_stream_has_each_commit_once_and_in_order(db, address, monkeypatch):
-    monkeypatch.setattr(_changes, "_BUFFER_BYTES_MAX", 1000)
+    monkeypatch.setattr(_backlog, "_MEMORY_BYTES_MAX", 1000)
     stream, expected = db.watch(prefix="k"), []
     assert stream.poll() is None
     for number in range(20):

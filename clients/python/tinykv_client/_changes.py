@@ -1,11 +1,11 @@
 """Reads what transactions have committed in a range, in the order of their commits."""
 
-import heapq
 import time
 from collections import deque
 from dataclasses import dataclass
 
 from . import _messages as pb
+from ._backlog import DISK_BYTES_MAX, Backlog
 from ._cluster import Cluster, checked_seconds
 from ._keys import KeyDict, Range, decode, encode
 from ._locks import error_of
@@ -16,9 +16,6 @@ _IDLE_SECONDS = 0.05
 # Many idle streams would keep the process busy. So they pause longer, the more there are.
 _IDLE_SECONDS_PER_STREAM = 0.005
 _IDLE_SECONDS_MAX = 2.0
-# A stream holds about this much at most, unless one transaction is larger.
-_BUFFER_BYTES_MAX = 64 << 20
-_BYTES_PER_CHANGE = 128  # This is about what Python needs besides the key and the value.
 
 
 @dataclass(frozen=True)
@@ -27,37 +24,6 @@ class Commit:
 
     timestamp: int
     changes: dict[bytes, bytes | None]
-
-
-def _bytes_of(key: bytes, value: bytes | None) -> int:
-    return _BYTES_PER_CHANGE + len(key) + len(value or b"")
-
-
-class _Buffer:
-    """Collects the changes up to `until`. If they are too large, it drops the latest commits."""
-
-    def __init__(self, until: int) -> None:
-        self.until = until
-        self._commits: dict[int, dict[bytes, bytes | None]] = {}
-        self._latest: list[int] = []  # a heap of the negated timestamps
-        self._size_bytes = 0
-
-    def add(self, change: pb.Change) -> None:
-        timestamp, key = change.commit_version, change.key
-        if timestamp > self.until:
-            return
-        if timestamp not in self._commits:
-            self._commits[timestamp] = {}
-            heapq.heappush(self._latest, -timestamp)
-        value = self._commits[timestamp][key] = change.value if change.HasField("value") else None
-        self._size_bytes += _bytes_of(key, value)
-        while self._size_bytes > _BUFFER_BYTES_MAX and len(self._commits) > 1:
-            dropped = -heapq.heappop(self._latest)
-            self._size_bytes -= sum(_bytes_of(*pair) for pair in self._commits.pop(dropped).items())
-            self.until = dropped - 1
-
-    def commits(self) -> list[Commit]:
-        return [Commit(at, KeyDict(self._commits[at])) for at in sorted(self._commits)]
 
 
 class Changes:
@@ -69,6 +35,7 @@ class Changes:
         self._keys = keys
         self._read_until = after
         self._ready: deque[Commit] = deque()
+        self._backlog: Backlog | None = None  # It has the commits after `_ready`.
 
     @property
     def timestamp(self) -> int:
@@ -98,11 +65,16 @@ class Changes:
 
     async def _read(self) -> None:
         cluster = self._cluster
-        # Each transaction that commits before this timestamp has written its versions or its locks.
-        now = await cluster.scheduler.timestamp(cluster.job(self._runtime))
-        reader = Reader(cluster, self._runtime, now)
-        commits, until = await read_changes(reader, self._keys, self._read_until)
+        backlog, self._backlog = self._backlog, None  # After an error, it is read again.
+        if backlog is None:
+            # Each transaction that commits before this timestamp has written its versions or locks.
+            now = await cluster.scheduler.timestamp(cluster.job(self._runtime))
+            reader = Reader(cluster, self._runtime, now)
+            backlog = await _read_backlog(reader, self._keys, self._read_until, DISK_BYTES_MAX)
+        commits, until = _take(backlog)
         self._ready, self._read_until = deque(commits), until
+        if until < backlog.until:
+            self._backlog = backlog
 
 
 async def read_changes(reader: Reader, keys: Range, after: int) -> tuple[list[Commit], int]:
@@ -110,10 +82,19 @@ async def read_changes(reader: Reader, keys: Range, after: int) -> tuple[list[Co
 
     That is the reader's timestamp, unless the commits are too large.
     """
-    job, buffer = reader.cluster.job(reader.runtime), _Buffer(reader.timestamp)
+    return _take(await _read_backlog(reader, keys, after, disk_bytes_max=0))
+
+
+def _take(backlog: Backlog) -> tuple[list[Commit], int]:
+    commits, until = backlog.take()
+    return [Commit(timestamp, KeyDict(writes)) for timestamp, writes in commits], until
+
+
+async def _read_backlog(reader: Reader, keys: Range, after: int, disk_bytes_max: int) -> Backlog:
+    job, backlog = reader.cluster.job(reader.runtime), Backlog(reader.timestamp, disk_bytes_max)
     request = pb.ChangesRequest(start_key=keys.start, end_key=keys.end, after=after)
     while not keys.end or request.start_key < keys.end:
-        request.until = buffer.until
+        request.until = backlog.until
         reader.name_passed_locks(request.context)
         bound = encode(request.start_key)
         page, route = await reader.cluster.router.call(job, pb.KV_CHANGES, request, bound)
@@ -123,10 +104,11 @@ async def read_changes(reader: Reader, keys: Range, after: int) -> tuple[list[Co
             await reader.clear(job, page.locks)
             continue
         for change in page.changes:
-            buffer.add(change)
+            value = change.value if change.HasField("value") else None
+            backlog.add(change.commit_version, change.key, value)
         request.start_key = page.next_key or decode(route.end)
         request.start_version = page.next_version if page.next_key else 0
         if not request.start_key:
             break
         job.renew()
-    return buffer.commits(), buffer.until
+    return backlog

@@ -3,6 +3,7 @@ tinykv_library(common_txn
   SOURCES
     background.cc
     blocking.cc
+    change_backlog.cc
     change_stream.cc
     collect_garbage.cc
     commit.cc

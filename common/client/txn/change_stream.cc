@@ -1,10 +1,9 @@
 #include "common/client/txn/change_stream.h"
 
 #include <algorithm>
-#include <iterator>
-#include <map>
 
 #include "common/base/status.h"
+#include "common/client/txn/change_backlog.h"
 #include "common/client/txn/change_page.h"
 #include "common/client/txn/lock_quota.h"
 #include "common/client/txn/services.h"
@@ -13,76 +12,42 @@
 #include "common/env/coroutine.h"
 
 namespace tinykv {
-namespace {
-
-size_t BytesOf(const Change& change) {
-  return sizeof(change) + change.key.size() + (change.value ? change.value->size() : 0);
-}
-
-// ChangeBatch collects changes in any order of their timestamps. If they are too large, it drops
-// the latest transactions.
-class ChangeBatch {
- public:
-  ChangeBatch(uint64_t until, size_t bytes_max) : until_(until), bytes_max_(bytes_max) {}
-
-  // The batch keeps the changes up to this timestamp.
-  uint64_t until() const { return until_; }
-
-  void Add(kvextpb::Change& found) {
-    if (found.commit_version() > until_) return;
-    Change change = {.timestamp = found.commit_version(), .key = std::move(*found.mutable_key())};
-    if (found.has_value()) change.value = std::move(*found.mutable_value());
-    bytes_ += BytesOf(change);
-    commits_[change.timestamp].push_back(std::move(change));
-    while (bytes_ > bytes_max_ && commits_.size() > 1) {
-      const auto last = commits_.extract(std::prev(commits_.end()));
-      for (const Change& dropped : last.mapped()) bytes_ -= BytesOf(dropped);
-      until_ = last.key() - 1;
-    }
-  }
-
-  std::vector<Change> Take() && {
-    std::vector<Change> all;
-    for (auto& [timestamp, changes] : commits_) {
-      std::move(changes.begin(), changes.end(), std::back_inserter(all));
-    }
-    return all;
-  }
-
- private:
-  uint64_t until_;
-  const size_t bytes_max_;
-  size_t bytes_ = 0;
-  std::map<uint64_t, std::vector<Change>> commits_;
-};
-
-}  // namespace
 
 asio::awaitable<absl::StatusOr<std::vector<Change>>> ChangeStream::Next() {
+  // After an error, the backlog is gone. One that a copy of the stream shares is left to that copy.
+  std::shared_ptr<ChangeBacklog> backlog = std::move(backlog_);
+  if (backlog.use_count() != 1) {
+    TKV_CO_ASSIGN_OR_RETURN(backlog, co_await ReadBacklog());
+  }
+  TKV_CO_ASSIGN_OR_RETURN(std::vector<Change> changes, backlog->Take());
+  timestamp_ = std::max(timestamp_, backlog->taken_until());
+  if (timestamp_ < backlog->until()) backlog_ = std::move(backlog);
+  if (changes.empty()) co_await SleepFor(services_->executor, options_.interval);
+  co_return changes;
+}
+
+asio::awaitable<absl::StatusOr<std::shared_ptr<ChangeBacklog>>> ChangeStream::ReadBacklog() {
   // Each transaction that commits before this timestamp has written its records or its locks.
   TKV_CO_ASSIGN_OR_RETURN(const uint64_t now, co_await services_->cluster.Timestamp());
-  ChangeBatch batch(now, options_.batch_bytes_max);
+  auto backlog = std::make_shared<ChangeBacklog>(now, options_);
   kvextpb::ChangesRequest request;
   request.set_start_key(start_);
   request.set_end_key(end_);
   request.set_after(timestamp_);
   while (now > timestamp_ && (end_.empty() || request.start_key() < end_)) {
-    request.set_until(batch.until());
-    TKV_CO_ASSIGN_OR_RETURN(kvextpb::ChangesResponse page, co_await ReadPage(request));
-    for (kvextpb::Change& change : *page.mutable_changes()) batch.Add(change);
+    request.set_until(backlog->until());
+    TKV_CO_ASSIGN_OR_RETURN(kvextpb::ChangesResponse page,
+                            co_await ReadChangePage(*services_, request));
+    for (kvextpb::Change& found : *page.mutable_changes()) {
+      Change change = {.timestamp = found.commit_version(), .key = std::move(*found.mutable_key())};
+      if (found.has_value()) change.value = std::move(*found.mutable_value());
+      backlog->Add(std::move(change));
+    }
     if (page.next_key().empty()) break;
     request.set_start_key(page.next_key());
     request.set_start_version(page.next_version());
   }
-  timestamp_ = std::max(timestamp_, batch.until());
-  std::vector<Change> changes = std::move(batch).Take();
-  if (changes.empty()) co_await SleepFor(services_->executor, options_.interval);
-  co_return changes;
-}
-
-asio::awaitable<absl::StatusOr<kvextpb::ChangesResponse>> ChangeStream::ReadPage(
-    kvextpb::ChangesRequest request) {
-  return ReadChangePage(*services_, std::move(request));
+  co_return backlog;
 }
 
 asio::awaitable<absl::StatusOr<kvextpb::ChangesResponse>> ReadChangePage(

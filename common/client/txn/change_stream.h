@@ -18,6 +18,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -31,6 +32,7 @@
 
 namespace tinykv {
 
+class ChangeBacklog;
 struct Services;
 
 struct Change {
@@ -46,6 +48,9 @@ struct WatchOptions {
   Duration interval = std::chrono::milliseconds(50);
   // Next() returns about this much at most, unless one transaction is larger.
   size_t batch_bytes_max = 64 << 20;
+  // More changes than that wait in a file in TMPDIR, which takes at most this much, and half of the
+  // free space. If they do not fit, the stream reads its range several times.
+  uint64_t disk_bytes_max = uint64_t{64} << 30;
 };
 
 class ChangeStream {
@@ -69,15 +74,15 @@ class ChangeStream {
   uint64_t timestamp() const { return timestamp_; }
 
  private:
-  // Repeats `request` until its region answers, and no lock is in the way.
-  asio::awaitable<absl::StatusOr<kvextpb::ChangesResponse>> ReadPage(
-      kvextpb::ChangesRequest request);
+  // Reads the changes after timestamp() in one pass over the range.
+  asio::awaitable<absl::StatusOr<std::shared_ptr<ChangeBacklog>>> ReadBacklog();
 
   Services* services_;  // never null
   std::string start_;
   std::string end_;
   WatchOptions options_;
   uint64_t timestamp_;
+  std::shared_ptr<ChangeBacklog> backlog_;  // null unless Next() has read more than it has returned
 };
 
 }  // namespace tinykv

@@ -54,7 +54,8 @@ absl::Status Mirror::Step(Database& database) {
   }
   const WatchOptions options = {
       .batch_bytes_max =
-          LimitOf("bytes of a batch of changes", WatchOptions().batch_bytes_max, 32 << 10)};
+          LimitOf("bytes of a batch of changes", WatchOptions().batch_bytes_max, 32 << 10),
+      .disk_bytes_max = 0};  // The simulation uses no real disk.
   ChangeStream stream = database.Watch(start_, end_, timestamp_, options);
   TKV_ASSIGN_OR_RETURN(const std::vector<Change> changes, blocking::Next(stream));
   uint64_t earliest = timestamp_ + 1;
