@@ -19,6 +19,8 @@ tinykv_library(common_base
     base/random.cc
     base/status.cc
     base/strings.cc
+    base/tuple.cc
+    base/tuple_text.cc
     base/your_code_here.cc
     env/memory_file_system.cc
   DEPENDS tinykv_absl PkgConfig::SPDLOG

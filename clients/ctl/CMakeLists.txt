@@ -4,7 +4,7 @@ find_package(nlohmann_json REQUIRED)
 find_package(Iconv REQUIRED)  # This is a part of the C library on Debian, but not with conda-forge.
 
 # ctl_records and ctl_files have the code that runs for each record of a dump or a load. Only this code needs to be fast.
-tinykv_library(ctl_records SOURCES key_access.cc text_format.cc DEPENDS common_ctl)
+tinykv_library(ctl_records SOURCES key_access.cc text_format.cc tuple_reader.cc DEPENDS common_ctl)
 
 # common_ctl has the commands for single keys, which are enough for stage 1.
 tinykv_library(common_ctl
@@ -65,6 +65,7 @@ tinykv_test(tinykv_ctl_test
     text_format_test.cc
     time_text_test.cc
     tinykv_ctl_test.cc
+    tuple_reader_test.cc
   DEPENDS child_process common_ctl common_toy_store
   RUNS tinykv-ctl
   LABELS common)

@@ -10,6 +10,7 @@
 #include "clients/ctl/additions.h"
 #include "clients/ctl/commands.h"
 #include "common/base/status.h"
+#include "common/base/tuple.h"
 #include "common/config/config.h"
 
 namespace tinykv::ctl {
@@ -18,7 +19,7 @@ namespace {
 constexpr char kEscapesHelp[] =
     "Keys and values may contain any bytes. Write them with the escapes \\n \\r \\t \\0 \\\"\n"
     "\\\\ and \\xNN, and quote them in a shell: 'a\\x00b'. The output has the same escapes.\n"
-    "Write \"--\" before a key or value that begins with a dash.";
+    "Write \"--\" before a key or value that begins with a dash. A tuple is '\\(\"acme\", 7)'.";
 
 CLI::Option* AddExpectedValue(CLI::App& command, Arguments& arguments) {
   return command
@@ -108,9 +109,7 @@ absl::StatusOr<KeySpan> Arguments::RangeFrom(const std::string& first) const {
   KeySpan range;
   TKV_ASSIGN_OR_RETURN(range.start, BytesOfText(first, form()));
   TKV_ASSIGN_OR_RETURN(range.end, BytesOfText(end, form()));
-  if (!is_prefix) return range;
-  range.end = range.start.substr(0, range.start.find_last_not_of('\xff') + 1);
-  if (!range.end.empty()) ++range.end.back();
+  if (is_prefix) range.end = tuples::EndOfPrefix(range.start);
   return range;
 }
 

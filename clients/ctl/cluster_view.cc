@@ -138,8 +138,8 @@ uint64_t LagOf(const RegionLeader& region, const kvrpcpb::PeerStatus& peer) {
 }
 
 std::string RangeText(std::string_view start, std::string_view end, size_t columns_max) {
-  return Concat(start.empty() ? "start" : ShortText(start, columns_max), " .. ",
-                end.empty() ? "end" : ShortText(end, columns_max));
+  return Concat(start.empty() ? "start" : ShortKey(start, columns_max), " .. ",
+                end.empty() ? "end" : ShortKey(end, columns_max));
 }
 
 }  // namespace tinykv::ctl

@@ -188,7 +188,7 @@ bool PrintPage(Session& session, const Arguments& arguments, const std::vector<K
       session.PrintJson(object);
       continue;
     }
-    session.out << session.Text(pair.key, arguments.form());
+    session.out << session.KeyText(pair.key, arguments.form());
     if (!arguments.keys_only) session.out << '\t' << session.Text(pair.value, arguments.form());
     session.out << '\n';
   }

@@ -139,7 +139,7 @@ absl::Status PrintRecords(Session& session, const std::string& key, uint64_t lim
     TKV_ASSIGN_OR_RETURN(const auto value, ValueOf(session.client.Records(), key, *lock));
     rows.push_back({"lock", "", NameOf(*lock), ValueText(value),
                     Concat("began at ", TimeOfDay(lock->start), ", primary key ",
-                           ShortText(lock->primary, kValueColumnsMax))});
+                           ShortKey(lock->primary, kValueColumnsMax))});
     Json object = {
         {"record", "lock"}, {"primary", Escape(lock->primary)}, {"ttl_ms", lock->ttl_ms}};
     object.update(ObjectOf(*lock, value));
@@ -163,7 +163,7 @@ absl::Status PrintRecords(Session& session, const std::string& key, uint64_t lim
 }
 
 TableRow RowOfWait(const kvextpb::LockWait& wait) {
-  return {ShortText(wait.key(), kValueColumnsMax), TimeOfDay(wait.waiter()),
+  return {ShortKey(wait.key(), kValueColumnsMax), TimeOfDay(wait.waiter()),
           TimeOfDay(wait.owner())};
 }
 
@@ -177,9 +177,9 @@ uint64_t TtlOf(const kvextpb::ListedReservation& reservation, uint64_t now) {
 std::string ReservedKeysText(const kvextpb::ListedReservation& reservation) {
   const std::string& start = reservation.ranges(0).start_key();
   const std::string& end = reservation.ranges(0).end_key();
-  std::string text = ShortText(start, kValueColumnsMax);
+  std::string text = ShortKey(start, kValueColumnsMax);
   if (end != start + '\0')
-    text += " to " + (end.empty() ? "the end" : ShortText(end, kValueColumnsMax));
+    text += " to " + (end.empty() ? "the end" : ShortKey(end, kValueColumnsMax));
   const uint64_t others = reservation.ranges_size() - 1 + reservation.more_ranges();
   return others == 0 ? text : Concat(text, " and ", others, " more");
 }
@@ -235,7 +235,7 @@ absl::Status PrintLocks(Session& session, const Arguments& arguments) {
       if (lock.start > newest) continue;
       if (++found > limit) break;
       TKV_ASSIGN_OR_RETURN(const std::string state, StateOf(session.client.Records(), lock, now));
-      rows.push_back({ShortText(key, kValueColumnsMax), NameOf(lock), TimeOfDay(lock.start),
+      rows.push_back({ShortKey(key, kValueColumnsMax), NameOf(lock), TimeOfDay(lock.start),
                       Concat(lock.ttl_ms, " ms"), state});
       Json object = {{"key", Escape(key)},
                      {"kind", NameOf(lock)},

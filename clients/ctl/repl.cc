@@ -6,6 +6,7 @@
 #include <CLI/CLI.hpp>
 
 #include "clients/ctl/arguments.h"
+#include "clients/ctl/tuple_reader.h"
 #include "common/base/status.h"
 
 namespace tinykv::ctl {
@@ -49,6 +50,11 @@ void PrintHelp(Session& session, const Line& line) {
   print("help", "Say more about a command: help scan");
   print("quit", "End the session; so does Ctrl-D");
   session.out << "Example: put \"two words\" caf\\xc3\\xa9\n";
+}
+
+bool HasRawFlag(const std::vector<std::string>& words) {
+  const auto options_end = std::ranges::find(words, "--");
+  return std::find(words.begin(), options_end, "--raw") != options_end;
 }
 
 ExitCode ParseAndRun(Session& session, Line& line, std::vector<std::string> words) {
@@ -102,7 +108,8 @@ ExitCode RunRepl(Session& session, const LineSource& next_line) {
   ExitCode result = ExitCode::kOk;
   Line parser(session.additions);
   while (const auto line = next_line()) {
-    auto words = SplitLine(*line);
+    auto words = SplitLine(*line, TextForm::kLiteral);
+    if (words.ok() && !HasRawFlag(*words)) words = SplitLine(*line);
     if (!words.ok()) {
       result = session.Fail(words.status());
       continue;
@@ -130,7 +137,7 @@ ExitCode RunRepl(Session& session, const LineSource& next_line) {
   return result;
 }
 
-absl::StatusOr<std::vector<std::string>> SplitLine(std::string_view line) {
+absl::StatusOr<std::vector<std::string>> SplitLine(std::string_view line, TextForm form) {
   if (line.size() > kLineBytesMax)
     return InvalidArgument("a line is longer than the limit of 64 MiB");
   std::vector<std::string> words;
@@ -146,6 +153,16 @@ absl::StatusOr<std::vector<std::string>> SplitLine(std::string_view line) {
     in_word = true;
     if (c == '"') {
       in_quotes = !in_quotes;
+      continue;
+    }
+    // A tuple may also be the argument in --end=KEY.
+    if (std::string_view rest = line.substr(i);
+        form == TextForm::kEscaped && rest.starts_with(kTupleStart) &&
+        (words.back().empty() || words.back().ends_with('='))) {
+      TKV_RETURN_IF_ERROR(ReadTuple(rest).status());
+      const size_t size = line.size() - i - rest.size();
+      words.back() += line.substr(i, size);
+      i += size - 1;
       continue;
     }
     words.back() += c;

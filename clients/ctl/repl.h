@@ -31,8 +31,10 @@ ExitCode RunRepl(Session& session, const LineSource& next_line);
 // Runs the command in `words`. REQUIRES: !words.empty().
 ExitCode RunWords(Session& session, std::vector<std::string> words);
 
-// Splits a line into words. Errors: kInvalidArgument if a quote is not closed.
-absl::StatusOr<std::vector<std::string>> SplitLine(std::string_view line);
+// Splits a line into words. In escaped text, a tuple keeps its blanks and quotes.
+// Errors: kInvalidArgument if a quote is not closed, or a tuple is malformed.
+absl::StatusOr<std::vector<std::string>> SplitLine(std::string_view line,
+                                                   TextForm form = TextForm::kEscaped);
 
 // Returns the words with which a line can begin.
 std::vector<std::string> ReplWords(const Additions& additions);

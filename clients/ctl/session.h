@@ -16,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "clients/ctl/command_deadline.h"
 #include "clients/ctl/text_format.h"
+#include "common/base/tuple_text.h"
 #include "common/client/raw_client.h"
 #include "common/env/clock.h"
 
@@ -83,10 +84,19 @@ struct Session {
   // Tells the user that a list has ended at its limit.
   void NoteMore();
 
-  // Returns a key or a value as a result shows it.
+  // Returns a value as a result shows it, or a key for JSON.
   std::string Text(std::string_view bytes, TextForm form = TextForm::kEscaped) const {
     return prints_utf8 && form == TextForm::kEscaped ? ReadableText(bytes)
                                                      : TextOfBytes(bytes, form);
+  }
+
+  // Returns a key as a result in text shows it. Puts it between `quotes`, unless it is a tuple.
+  std::string KeyText(std::string_view key, TextForm form = TextForm::kEscaped,
+                      std::string_view quotes = "") const {
+    const auto tuple = form == TextForm::kEscaped
+                           ? TupleText(key, {.escape = prints_utf8 ? &ReadableText : &Escape})
+                           : std::nullopt;
+    return tuple ? *tuple : Concat(quotes, Text(key, form), quotes);
   }
 
   // Returns whether the cluster stores transactions, and not raw keys. Asks a store at the first

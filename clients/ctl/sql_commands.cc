@@ -13,6 +13,7 @@
 #include "clients/ctl/sql_schema.h"
 #include "clients/ctl/table.h"
 #include "common/base/status.h"
+#include "common/base/tuple.h"
 
 namespace tinykv::ctl {
 namespace {
@@ -66,7 +67,7 @@ void PrintIndexes(Session& session, const TableSchema& table) {
 // Returns the parts of the table that may have keys in the region.
 std::vector<std::string> PartsIn(const metapb::Region& region, const TableSchema& table) {
   const auto overlaps = [&region](const KeySet& keys) {
-    return region.start_key() < PrefixEnd(keys.prefix) &&
+    return region.start_key() < tuples::EndOfPrefix(keys.prefix) &&
            (region.end_key().empty() || region.end_key() > keys.prefix);
   };
   std::vector<std::string> parts;
@@ -122,7 +123,8 @@ absl::Status PrintRowPage(Session& session, const KeySet& set, bool is_index,
 
 absl::Status PrintRows(Session& session, KeyAccess& keys, const KeySet& set,
                        const Arguments& arguments) {
-  TKV_ASSIGN_OR_RETURN(auto next, keys.Scan(set.prefix, PrefixEnd(set.prefix), kRowsPerPage));
+  TKV_ASSIGN_OR_RETURN(auto next,
+                       keys.Scan(set.prefix, tuples::EndOfPrefix(set.prefix), kRowsPerPage));
   const uint64_t limit = session.LimitOf(arguments.limit);
   uint64_t count = 0;
   bool has_more = false;

@@ -8,6 +8,7 @@
 
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
+#include "common/base/tuple.h"
 
 namespace tinykv::ctl {
 namespace {
@@ -23,7 +24,8 @@ absl::StatusOr<std::vector<nlohmann::json>> ReadDefinitions(KeyAccess& keys, std
   std::string prefix = 'm' + EncodeBytes(name);
   PutOrdered64(&prefix, 'h');
   prefix += kind;  // The field is encoded, too, but this does not change its first eight bytes.
-  TKV_ASSIGN_OR_RETURN(auto next, keys.Scan(prefix, PrefixEnd(prefix), /*page_pairs=*/256));
+  TKV_ASSIGN_OR_RETURN(auto next,
+                       keys.Scan(prefix, tuples::EndOfPrefix(prefix), /*page_pairs=*/256));
   std::vector<nlohmann::json> definitions;
   while (true) {
     TKV_ASSIGN_OR_RETURN(const std::vector<KeyValue> page, next());
@@ -102,12 +104,6 @@ absl::StatusOr<std::vector<TableSchema>> ReadSchema(KeyAccess& keys) {
   std::sort(schemas.begin(), schemas.end(),
             [](const auto& a, const auto& b) { return a.name < b.name; });
   return schemas;
-}
-
-std::string PrefixEnd(std::string prefix) {
-  while (prefix.back() == '\xff') prefix.pop_back();
-  ++prefix.back();
-  return prefix;
 }
 
 }  // namespace tinykv::ctl

@@ -36,8 +36,4 @@ struct TableSchema {
 // Errors: those of `keys`; kDataLoss if a definition is malformed.
 absl::StatusOr<std::vector<TableSchema>> ReadSchema(KeyAccess& keys);
 
-// Returns the first key after all keys that begin with `prefix`. REQUIRES: not all its bytes are
-// ff.
-std::string PrefixEnd(std::string prefix);
-
 }  // namespace tinykv::ctl

@@ -5,8 +5,10 @@
 #include <cwchar>
 #include <cwctype>
 
+#include "clients/ctl/tuple_reader.h"
 #include "common/base/status.h"
 #include "common/base/strings.h"
+#include "common/base/tuple_text.h"
 
 namespace tinykv::ctl {
 namespace {
@@ -47,6 +49,14 @@ std::string ReadableText(std::string_view bytes) {
 
 absl::StatusOr<std::string> BytesOfText(std::string_view text, TextForm form) {
   if (form == TextForm::kLiteral) return std::string(text);
+  if (text.starts_with(kTupleStart)) {
+    TKV_ASSIGN_OR_RETURN(const std::string tuple, ReadTuple(text));
+    std::string rest;
+    if (!Unescape(text, &rest) || !(text.empty() || text.starts_with('\\'))) {
+      return InvalidArgument(Quote(text), " follows a tuple; only an escape such as \\xff may");
+    }
+    return tuple + rest;
+  }
   std::string bytes;
   if (!Unescape(text, &bytes)) {
     return InvalidArgument(
@@ -74,6 +84,11 @@ std::string ShortText(std::string_view bytes, size_t columns_max) {
     tail.insert(0, last);
   }
   return Concat('"', head, "…", tail, '"');
+}
+
+std::string ShortKey(std::string_view key, size_t columns_max) {
+  const auto tuple = TupleText(key, {.characters_max = std::max<size_t>(columns_max, 48)});
+  return tuple ? *tuple : ShortText(key, columns_max);
 }
 
 std::string TextOfBytes(std::string_view bytes, TextForm form) {

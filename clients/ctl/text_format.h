@@ -3,7 +3,8 @@
 //
 // Escaped text is printable ASCII. "\\" is a backslash, and "\xNN" is the byte NN. Input may also
 // contain \n, \r, \t, \0 and \". A line of a TSV file has an escaped key, a tab and an escaped
-// value, so no byte of the data can look like the tab or the end of the line.
+// value, so no byte of the data can look like the tab or the end of the line. Input may
+// begin with a tuple, as in \("acme", 7).
 #pragma once
 
 #include <string>
@@ -22,12 +23,15 @@ inline constexpr size_t kLineBytesMax = 4 * kValueBytesMax;
 enum class TextForm { kEscaped, kLiteral };
 
 // Returns the bytes that a command-line argument stands for. Errors: kInvalidArgument if it has an
-// unknown or incomplete escape.
+// unknown or incomplete escape, or a malformed tuple.
 absl::StatusOr<std::string> BytesOfText(std::string_view text, TextForm form);
 
-// Returns a key as escaped text in quotes, for a table. If the text has more than `columns_max`
+// Returns bytes as escaped text in quotes, for a table. If the text has more than `columns_max`
 // characters, "…" replaces its middle, because long keys often differ only at the end.
 std::string ShortText(std::string_view bytes, size_t columns_max);
+
+// Does the same for a key, but shows a tuple as such. A tuple may take more columns.
+std::string ShortKey(std::string_view key, size_t columns_max);
 
 // Does the inverse of BytesOfText().
 std::string TextOfBytes(std::string_view bytes, TextForm form);

@@ -391,6 +391,23 @@ TEST_F(TinyKvCtl, GoesOnAfterAnErrorInASession) {
   EXPECT_NE(r.out.find("--limit"), std::string::npos) << r.out;
 }
 
+TEST_F(TinyKvCtl, ReadsAndPrintsTuples) {
+  const std::string lines = R"-(put \("a b", 10) x
+put "\("a b", 9)" y
+put \("a bc") z
+put (7) text
+put --raw \(7 literal
+)-";
+  EXPECT_EQ(Run({}, lines).exit, 0);
+  EXPECT_EQ(Run({"scan", R"(\("a b"))", "--prefix"}).out,
+            "\\(\"a b\", 9)\ty\n\\(\"a b\", 10)\tx\n");
+  EXPECT_EQ(Run({}, R"(scan --count --end=\("a b", 10))").out, "1\n");
+  EXPECT_EQ(Run({"scan", "(", "--keys-only"}).out, "(7)\n\\\\(7\n");
+  const auto objects = ParseJsonLines(Run({"--json", "get", R"(\("a bc"))"}).out);
+  EXPECT_EQ(objects.at(0)["key"], R"(\x06a bc\x00\x01)");
+  EXPECT_TRUE(Contains(Run({"dump", "-"}).out, "\\x06a bc\\x00\\x01\tz\n"));
+}
+
 TEST_F(TinyKvCtl, KeepsNothingOfALineForTheNextOne) {
   const Result r = Run({},
                        "put a 1 --cf lock\nput a 2\nput b 3\nscan a --prefix --keys-only\n"

@@ -209,7 +209,7 @@ absl::Status TxnSession::Scan(const Args& args) {
                      << ")\n";
         return absl::OkStatus();
       }
-      session_.out << session_.Text(pair.key) << '\t' << session_.Text(pair.value) << '\n';
+      session_.out << session_.KeyText(pair.key) << '\t' << session_.Text(pair.value) << '\n';
     }
     if (page.size() < page_pairs) return absl::OkStatus();
     start = page.back().key + '\0';

@@ -71,7 +71,7 @@ void PrintChange(Session& session, const Arguments& arguments, const tinykv::Cha
     return session.PrintJson(object);
   }
   session.out << change.timestamp << (change.value ? "\tput\t" : "\tdelete\t")
-              << session.Text(change.key, arguments.form());
+              << session.KeyText(change.key, arguments.form());
   if (change.value) session.out << '\t' << session.Text(*change.value, arguments.form());
   session.out << '\n';
 }

@@ -1,5 +1,9 @@
 #include "common/base/strings.h"
 
+#include <algorithm>
+
+#include "common/base/tuple_text.h"
+
 namespace tinykv {
 namespace {
 
@@ -76,6 +80,10 @@ bool Unescape(std::string_view text, std::string* bytes) {
 }
 
 std::string Quote(std::string_view bytes, size_t bytes_max) {
+  // A tuple is shown nearly always in full, so that it can be typed again.
+  if (auto tuple = TupleText(bytes, {.characters_max = std::max<size_t>(bytes_max, 256)})) {
+    return *std::move(tuple);
+  }
   if (bytes.size() <= bytes_max) return Concat('"', Escape(bytes), '"');
   return Concat('"', Escape(bytes.substr(0, bytes_max)), "…\" (", bytes.size(), " bytes)");
 }

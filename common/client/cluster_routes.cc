@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/client/key_at_bound.h"
 #include "common/storage/region_error.h"
 
 namespace tinykv {
@@ -21,9 +22,11 @@ bool IsAboutRegions(const errorpb::Error& error) {
 }
 
 std::string TextOf(const Aim& aim) {
-  if (aim.kind == Aim::Kind::kBefore) return Concat("the region before key ", Quote(aim.key));
+  // The key of a transaction is encoded here.
+  const std::string key = Quote(KeyAtBound(aim.key).value_or(std::string(aim.key)));
+  if (aim.kind == Aim::Kind::kBefore) return Concat("the region before key ", key);
   return aim.kind == Aim::Kind::kRegion ? Concat("region ", aim.region_id)
-                                        : Concat("the region of key ", Quote(aim.key));
+                                        : Concat("the region of key ", key);
 }
 
 }  // namespace

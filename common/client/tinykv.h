@@ -6,6 +6,7 @@
 // Code in this repository includes the headers that it needs.
 #pragma once
 
+#include "common/base/tuple.h"
 #include "common/client/raw_client.h"
 #include "common/client/raw_loader.h"
 #include "common/client/raw_scanner.h"

@@ -116,12 +116,13 @@ class UndoDialog {
   void Note(const auto&... parts) { history_.sources().on_note(Concat(parts...)); }
 
   std::string RangeText() const {
-    const std::string start = Concat('"', session_.Text(range_.start), '"');
+    const std::string start = session_.KeyText(range_.start, TextForm::kEscaped, "\"");
     if (arguments_.is_prefix) {
       return range_.start.empty() ? "all keys" : "the keys that begin with " + start;
     }
     if (arguments_.end.empty()) return "the key " + start;
-    return Concat("the keys from ", start, " to before \"", session_.Text(range_.end), '"');
+    return Concat("the keys from ", start, " to before ",
+                  session_.KeyText(range_.end, TextForm::kEscaped, "\""));
   }
 
   const char* HintForPrefix() const {
@@ -204,7 +205,7 @@ class UndoDialog {
       return value ? ShortText(*value, kShownValueColumns) : "missing";
     };
     const std::string line =
-        Concat(ShortText(item.key, arguments_.lists_all ? SIZE_MAX : kShownKeyColumns), " is ",
+        Concat(ShortKey(item.key, arguments_.lists_all ? SIZE_MAX : kShownKeyColumns), " is ",
                text_of(item.current), ", and was ", text_of(item.before), '\n');
     arguments_.lists_all ? Say(TextOfFate(fate), ": ", line)
                          : void(examples_[fate] += "    " + line);
@@ -306,7 +307,7 @@ class UndoDialog {
     if (session_.json) return session_.PrintJson({{"left_alone", session_.Text(item.key)}});
     if (session_.show_progress) session_.err << "\r\x1b[K";
     if (arguments_.lists_all || number <= kLeftAloneShown) {
-      Say("left alone: ", session_.Text(item.key), '\n');
+      Say("left alone: ", session_.KeyText(item.key), '\n');
     } else if (number == kLeftAloneShown + 1) {
       Say("left alone: more keys, which --all --dry-run lists\n");
     }

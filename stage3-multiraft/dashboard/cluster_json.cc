@@ -6,6 +6,7 @@
 #include <string>
 
 #include "common/base/strings.h"
+#include "common/base/tuple_text.h"
 #include "common/client/key_at_bound.h"
 
 namespace tinykv {
@@ -22,6 +23,7 @@ constexpr std::array kStateNames = {"up", "leaving", "silent", "dead"};
 // Returns a key as printable ASCII. Long keys often differ only at the end, so keep it.
 std::string TextOf(const std::string& key) {
   constexpr size_t kBytesMax = 64;
+  if (const auto tuple = TupleText(key, {.characters_max = 2 * kBytesMax})) return *tuple;
   if (key.size() <= kBytesMax) return Escape(key);
   return Concat(Escape(key.substr(0, kBytesMax / 2)), "…",
                 Escape(key.substr(key.size() - kBytesMax / 2)));

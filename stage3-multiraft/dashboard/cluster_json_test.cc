@@ -75,6 +75,12 @@ ClusterSummary LargeCluster(scheduler::RegionId regions) {
   return Summarize(core, seconds(0));
 }
 
+TEST(ClusterJson, ShowsTuples) {
+  const std::string key("\x06t\0\x01\x03\x81\x07", 7);
+  EXPECT_EQ(KeyText(EncodeBytes(key), /*is_encoded=*/true), R"(\("t", 7))");
+  EXPECT_EQ(KeyText(key.substr(0, 2), /*is_encoded=*/false), R"(\x06t)");
+}
+
 TEST(ClusterJson, HasALimitedSize) {
   const ClusterSummary cluster = LargeCluster(20'000);
   EXPECT_EQ(cluster.all.regions, 20'000u);

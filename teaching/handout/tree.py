@@ -38,7 +38,8 @@ FOR_CONTRIBUTORS = (".ci/", ".clang-tidy", ".github/", "CONTRIBUTING.md", "pypro
 PAGES = (
     *("book/", "dashboard.png", "example-config.toml", "glossary.md", "limits.md"),
     *("formats/README.md", "formats/manifest.md", "formats/mvcc.md", "formats/store.md"),
-    *("formats/table.md", "formats/wal.md", "grafana-dashboard.json", "prometheus"),
+    *("formats/table.md", "formats/tuple-keys.md", "formats/wal.md"),
+    *("grafana-dashboard.json", "prometheus"),
     *("internals/architecture.md", "internals/engine.md", "internals/tour.md"),
     *("operate/monitoring.md", "operate/running.md", "operate/security.md"),
     *("reference/graders-output.md", "reference/hand-out.md", "reference/histories.md"),

@@ -26,6 +26,7 @@ REFERENCE = "reference"
 BATCHES = {
     "base": [
         *(f"common/base/{name}" for name in ("check", "coding", "random", "status", "strings")),
+        *("common/base/tuple", "common/base/tuple_text"),
         *("common/base/your_code_here", "graders/sim/trace", "graders/task/finding"),
     ],
     "group": [

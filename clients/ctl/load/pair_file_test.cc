@@ -173,6 +173,13 @@ TEST(PairFile, NamesTheFlagsThatDecideBetweenTwoReadings) {
   }
 }
 
+TEST(PairFile, ReadsATupleOnlyIfTheFileIsNamedADump) {
+  const std::string text = "\\(\"a\")\t1\n";
+  EXPECT_TRUE(LoadText(text).result.contains("--format dump"));
+  EXPECT_EQ(LoadText(text, {.format = "dump"}).result, "\\x06a\\x00\\x01\t1\n");
+  EXPECT_EQ(LoadText("\\(1)\t1\n", {.format = "tsv"}).result, "\\\\(1)\t1\n");
+}
+
 TEST(PairFile, NeedsNoFlagForAFileWithOneReading) {
   for (const auto& [text, result] : std::vector<std::pair<std::string, std::string>>{
            {"key\tvalue\r\nuser\tC:\\Users\r\n", "user\tC:\\\\Users\n"},

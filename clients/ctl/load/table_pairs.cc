@@ -309,7 +309,6 @@ absl::Status FindQuoting(TextFile& text, const FileOptions& options, Layout& lay
   const std::string as_dump = has_titles ? "--format dump --header" : "--format dump";
   uint64_t quote_line = 0;
   bool needs_quotes = false;
-  std::string bytes;
   layout.has_quotes = false;
   text.Rewind();
   TKV_RETURN_IF_ERROR(ForEachRow(text, layout, [&](Cells& cells) {
@@ -317,7 +316,7 @@ absl::Status FindQuoting(TextFile& text, const FileOptions& options, Layout& lay
       const size_t column = &cell - cells.data();
       const bool is_loaded = column == layout.key || column == layout.value;
       if (is_loaded && !options.keeps_backslashes && cell.contains('\\') &&
-          Unescape(cell, &bytes)) {
+          BytesOfText(cell, TextForm::kEscaped).ok()) {
         return text.Error("the backslashes may be escapes; ", as_dump,
                           " reads them, and --format tsv keeps them");
       }

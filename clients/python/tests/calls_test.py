@@ -9,12 +9,14 @@ import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime, timedelta, timezone
+from pathlib import Path
 
 import pytest
 import tinykv_client as tkv
 from tinykv_client import _messages as pb
 from tinykv_client import pack, pack_prefix, unpack
 from tinykv_client._channels import Code, Failure
+from tinykv_client._keys import quote
 
 from .tools import Network, ctl, locked_keys, lose_request, split, wait_until
 
@@ -42,9 +44,7 @@ def test_tuple_keys_keep_their_order_and_their_format():
     assert keys == sorted(set(keys))
     assert repr(list(map(unpack, keys))) == repr(tuples)
     assert {sum(key.startswith(pack(part)) for key in keys) for part in parts} == {len(parts) + 1}
-    stored = "01 0201 037efe 048000000000000000 0500ff0001 06610001"
-    assert pack(None, True, -1, -0.0, b"\0", "a") == bytes.fromhex(stored)
-    assert pack(uuid.UUID(int=1)) == b"\x07" + uuid.UUID(int=1).bytes
+    assert pack(-0.0) == pack(0.0)
     zoned = datetime(1970, 1, 1, 8, 0, 0, 1, timezone(timedelta(hours=8)))
     assert pack(zoned, (None, ())) == bytes.fromhex("088000000000000001 0901090000")
     for key in (b"text", b"\x03\x81\0", b"\x08" + bytes(8), b"\x09" * 4000):
@@ -54,6 +54,19 @@ def test_tuple_keys_keep_their_order_and_their_format():
     pytest.raises(ValueError, pack, math.nan)
     pytest.raises(ValueError, pack, datetime(2000, 1, 1))
     pytest.raises(TypeError, pack, ["a", 1])
+
+
+def test_tuple_keys_are_those_of_the_shared_vectors():
+    vectors = Path(__file__).parents[3] / "common/base/tuple_vectors.txt"
+    lines = [line for line in vectors.read_text("utf-8").splitlines() if not line.startswith("#")]
+    assert lines
+    for digits, text in (line.split("\t") for line in lines):
+        key = bytes.fromhex(digits)
+        if text == "no tuple":
+            pytest.raises(ValueError, unpack, key)
+            assert quote(key) == repr(key)[1:]
+        else:
+            assert (pack(*unpack(key)), quote(key)) == (key, text)
 
 
 def test_a_prefix_can_end_inside_a_text():

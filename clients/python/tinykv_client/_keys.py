@@ -15,6 +15,7 @@ _VALUE_BYTES_MAX = 128 << 20
 _GROUP_BYTES = 8
 _FULL_GROUP = 0xFF
 _QUOTED_BYTES_MAX = 80
+_QUOTED_TUPLE_MAX = 256
 
 
 def as_bytes(data: Data, what: str = "a value", bytes_max: int = _VALUE_BYTES_MAX) -> bytes:
@@ -39,6 +40,11 @@ def as_key(data: Data) -> bytes:
 
 def quote(key: bytes) -> str:
     """Returns a key for a message."""
+    from ._tuples import tuple_text  # That module imports this one.
+
+    if len(key) <= _KEY_BYTES_MAX and (text := tuple_text(key)):
+        half = _QUOTED_TUPLE_MAX // 2
+        return text if len(text) <= _QUOTED_TUPLE_MAX else f"{text[:half]}...{text[-half:]}"
     return repr(key[:_QUOTED_BYTES_MAX])[1:] + "..." * (len(key) > _QUOTED_BYTES_MAX)
 
 

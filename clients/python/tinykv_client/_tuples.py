@@ -1,17 +1,6 @@
 """Turns tuples into keys that have the same order, and back.
 
-Each part is the number of its type, followed by bytes of which none is a prefix of another:
-
-    1 None   nothing
-    2 bool   0 or 1
-    3 int    128 + n, and n bytes, highest first; if negative, those of -part with all bits flipped
-    4 float  IEEE 754, highest byte first, with the sign flipped; if negative, with all bits flipped
-    5 bytes  the bytes, with 00 FF for each 00, and then 00 01
-    6 str    the same for its UTF-8
-    7 UUID   its 16 bytes
-    8 time   2**63 + the microseconds since 1970 in UTC, as 8 bytes, highest first
-    9 tuple  its parts, and then 00
-
+docs/formats/tuple-keys.md describes the format.
 Applications have stored such keys, so this format must never change.
 """
 
@@ -58,15 +47,51 @@ def pack_prefix(*parts: Part) -> bytes:
 
 def unpack(key: bytes) -> tuple[Any, ...]:
     """Returns the parts of a key. Raises ValueError unless pack() has made it."""
-    rest = key = as_bytes(key, "a key")
-    parts = []
+    key = as_bytes(key, "a key")
+    if (parts := _unpacked(key)) is None:
+        raise ValueError(f"key {quote(key)} was not made by pack()")
+    return parts
+
+
+def tuple_text(key: bytes) -> str | None:
+    """Returns a key as tinykv-ctl reads and prints it, or None if that does not show a tuple."""
+    with contextlib.suppress(RecursionError):
+        if key.strip(b"\0\1\2") and (parts := _unpacked(key)):
+            return "\\" + _text(parts)
+    return None
+
+
+def _text(part: Part) -> str:
+    if isinstance(part, tuple):
+        return f"({', '.join(map(_text, part))})"
+    if isinstance(part, bytes):
+        return f'b"{"".join(map(_escaped, part))}"'
+    if isinstance(part, str):
+        pieces = (
+            c if c.isprintable() and not c.isascii() else "".join(map(_escaped, c.encode()))
+            for c in part
+        )
+        return f'"{"".join(pieces)}"'
+    if isinstance(part, datetime):
+        return part.isoformat().removesuffix("+00:00") + "Z"
+    return str(part)
+
+
+def _escaped(byte: int) -> str:
+    if byte in b'"\\':
+        return "\\" + chr(byte)
+    return chr(byte) if ord(" ") <= byte <= ord("~") else f"\\x{byte:02x}"
+
+
+def _unpacked(key: bytes) -> tuple[Any, ...] | None:
+    rest, parts = key, []
     with contextlib.suppress(ValueError, IndexError, OverflowError, RecursionError, struct.error):
         while rest:
             part, rest = split_first(rest)
             parts.append(part)
         if pack(*parts) == key:
             return tuple(parts)
-    raise ValueError(f"key {quote(key)} was not made by pack()")
+    return None
 
 
 def split_first(data: bytes) -> tuple[Any, bytes]:

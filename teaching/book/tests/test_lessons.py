@@ -28,7 +28,10 @@ HEADERS = {
     "asio::": ('"common/env/coroutine.h"',),
     "metapb::": ('"metapb.pb.h"',),
 }
-SOURCES = ("common/base/status.cc", "common/base/strings.cc", "common/env/coroutine.cc")
+SOURCES = (
+    *(f"common/base/{name}.cc" for name in ("status", "strings", "tuple", "tuple_text")),
+    "common/env/coroutine.cc",
+)
 # These are the flags of the build, from common/cmake/.
 FLAGS = (
     *("-std=c++23", "-DASIO_NO_DEPRECATED", "-DASIO_HAS_STD_ALIGNED_ALLOC=1"),

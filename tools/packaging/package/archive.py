@@ -37,7 +37,7 @@ DOCS = (
     *("operate/*", "limits.md", "changelog.md", "book/early-stages.md", "internals/untested.md"),
     *("use/ctl.md", "use/python.md", "use/transactions.md", "use/tikv-clients.md", "use/sql.md"),
     *("use/raw-keys.md", "use/change-streams.md", "use/background-work.md"),
-    "reference/tikv-compatibility.md",
+    *("formats/tuple-keys.md", "reference/tikv-compatibility.md"),
     *("reference/commands.md", "reference/metrics.md", "reference/settings.md"),
     *("dashboard.png", "example-config.toml"),
     *("grafana-dashboard.json", "prometheus.yml", "prometheus-alerts.yml"),
