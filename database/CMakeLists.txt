@@ -23,9 +23,10 @@ add_subdirectory(client)
 
 tinykv_library(tikv_raw SOURCES tikv/batch_commands.cc tikv/raw_calls.cc tikv/tikv_service.cc DEPENDS stage3_raw)
 tinykv_test(tikv_raw_test SOURCES tikv/tikv_service_test.cc DEPENDS tikv_raw model_storage sim LABELS stage3)
+tinykv_library(database_scan SOURCES txn/large_data/direct_scan.cc DEPENDS stage4_txn SPEED hot)
 tinykv_library(tikv_txn
   SOURCES tikv/lock_messages.cc tikv/tikv_locks.cc tikv/tikv_reads.cc tikv/tikv_writes.cc
-  DEPENDS lock_proto stage4_txn
+  DEPENDS database_scan lock_proto
   SPEED hot)
 tinykv_test(tikv_txn_test SOURCES tikv/tikv_calls_test.cc DEPENDS tikv_txn model_storage sim LABELS stage4)
 
@@ -161,12 +162,12 @@ tinykv_test(database_leases_test
   LABELS stage4)
 
 tinykv_library(database_large_data
-  SOURCES txn/large_data/ingesting_storage.cc txn/large_data/large_data.cc txn/large_data/packed_pairs.cc
+  SOURCES txn/large_data/ingesting_storage.cc txn/large_data/large_data.cc
     txn/large_data/search_saver.cc txn/large_data/seek_saver.cc
   DEPENDS care_proto stage2_raftstore database_history stage4_verified)
 tinykv_test(database_large_data_test
-  SOURCES txn/large_data/search_saver_test.cc txn/large_data/seek_saver_test.cc
-  DEPENDS database_large_data model_storage sim
+  SOURCES txn/large_data/direct_scan_test.cc txn/large_data/search_saver_test.cc txn/large_data/seek_saver_test.cc
+  DEPENDS database_large_data database_scan model_storage sim
   LABELS stage4)
 
 tinykv_library(database_raw_keys SOURCES raw/raw_key_space.cc raw/raw_page.cc DEPENDS stage3_raw)

@@ -14,6 +14,10 @@
 #include "common/env/file_system.h"
 #include "lsm/format/internal_key.h"
 
+namespace tinykv {
+class ReadBudget;
+}  // namespace tinykv
+
 namespace tinykv::lsm {
 
 class Planner;
@@ -141,6 +145,8 @@ struct ReadOptions {
   std::optional<std::string> prefix = std::nullopt;
   // Set this to false for large scans, which would evict useful blocks from the cache.
   bool fill_cache = true;
+  // An iterator spends its steps from this budget, which must outlive it. It may be null.
+  ReadBudget* budget = nullptr;
 };
 
 }  // namespace tinykv::lsm

@@ -38,7 +38,8 @@ absl::StatusOr<bool> ContinueScan(const metapb::Region& region, Response& respon
     }
   } else if constexpr (std::is_same_v<Request, kvrpcpb::ScanRequest>) {
     const std::string& bound = request.reverse() ? region.start_key() : region.end_key();
-    if (!response.pairs().empty() || bound.empty()) return false;
+    if (!response.pairs().empty() || !response.resume_key().empty() || bound.empty()) return false;
+    if (!response.packed_pairs().empty()) return false;
     TKV_ASSIGN_OR_RETURN(std::string key, KeyAtBound(bound));
     if (request.reverse() ? key <= request.start_key()
                           : !request.end_key().empty() && key >= request.end_key()) {

@@ -20,6 +20,9 @@ TEST(ContinueScan, GoesToTheNextRegionOnlyAfterAnEmptyResponse) {
   EncodedKeys keys;
   EXPECT_FALSE(*ContinueScan(RegionBetween("", "m"), response, request, keys));
   response.Clear();
+  response.set_resume_key("b");
+  EXPECT_FALSE(*ContinueScan(RegionBetween("", "m"), response, request, keys));
+  response.Clear();
   ASSERT_TRUE(*ContinueScan(RegionBetween("", "m"), response, request, keys));
   EXPECT_EQ(request.start_key(), "m");
   EXPECT_EQ(keys.first, EncodeBytes("m"));

@@ -5,9 +5,11 @@
 #include <asio/execution_context.hpp>
 #include <concepts>
 #include <future>
+#include <typeinfo>
 #include <variant>
 #include <vector>
 
+#include "common/base/read_budget.h"
 #include "common/env/burst.h"
 #include "common/env/wait_for.h"
 
@@ -49,11 +51,24 @@ class InlineTask {
   std::vector<Task> deferred_;
 };
 
+template <typename Function>
+auto WithBudget(ReadBudget* budget, Function function) {
+  return [budget, function = std::move(function)]() mutable {
+    const ReadBudget::Scope scope(budget);
+    function();
+  };
+}
+
 class RunInline {
  public:
+  explicit RunInline(ReadBudget* budget) : budget_(budget) {}
+
+  ReadBudget* budget() const { return budget_; }
+
   template <typename Function>
   void execute(Function&& function) const {
     InlineTask task;
+    const ReadBudget::Scope scope(budget_);
     std::forward<Function>(function)();
     task.RunDeferred();
   }
@@ -65,15 +80,18 @@ class RunInline {
   const RunInline& require(asio::execution::blocking_t::never_t) const { return *this; }
 
   bool operator==(const RunInline&) const = default;
+
+ private:
+  ReadBudget* budget_;  // may be null
 };
 
 class RunOnExecutor {
  public:
-  explicit RunOnExecutor(Executor& executor) : executor_(&executor) {}
+  RunOnExecutor(Executor& executor, ReadBudget* budget) : executor_(&executor), budget_(budget) {}
 
   template <typename Function>
   void execute(Function&& function) const {
-    executor_->Post(std::forward<Function>(function));
+    executor_->Post(WithBudget(budget_, std::forward<Function>(function)));
   }
 
   asio::execution_context& query(asio::execution::context_t) const { return EmptyContext(); }
@@ -86,19 +104,24 @@ class RunOnExecutor {
 
  private:
   Executor* executor_;  // never null; a reference would prevent assignment
+  ReadBudget* budget_;  // may be null
 };
 
 }  // namespace
 
-asio::any_io_executor InlineExecutor() { return RunInline(); }
+asio::any_io_executor InlineExecutor(ReadBudget* budget) { return RunInline(budget); }
 
-asio::any_io_executor AsioExecutor(Executor& executor) { return RunOnExecutor(executor); }
-
-bool internal::IsNestedDeeply(const asio::any_io_executor& executor) {
-  return InlineTask::IsDeep() && executor == InlineExecutor();
+asio::any_io_executor AsioExecutor(Executor& executor, ReadBudget* budget) {
+  return RunOnExecutor(executor, budget);
 }
 
-void internal::RunAfterInlineTask(Task task) { InlineTask::Defer(std::move(task)); }
+bool internal::IsNestedDeeply(const asio::any_io_executor& executor) {
+  return InlineTask::IsDeep() && executor.target_type() == typeid(RunInline);
+}
+
+void internal::RunAfterInlineTask(const asio::any_io_executor& executor, Task task) {
+  InlineTask::Defer(WithBudget(executor.target<RunInline>()->budget(), std::move(task)));
+}
 
 void StartCoroutine(const asio::any_io_executor& executor, asio::awaitable<void> coroutine,
                     absl::AnyInvocable<void(std::exception_ptr)> done) {

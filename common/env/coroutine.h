@@ -21,6 +21,8 @@
 
 namespace tinykv {
 
+class ReadBudget;
+
 // Returns an executor that runs each task immediately, on the calling thread, before the call
 // returns. A coroutine on this executor starts inside StartCoroutine(). If it never suspends, it
 // also ends there. After it suspends, it continues on the thread that resumes it.
@@ -28,18 +30,21 @@ namespace tinykv {
 // With this executor, even asio::post() runs the task before it returns. This breaks a rule of Asio
 // (the property blocking.never has no effect), but it is intended: co_spawn() posts its coroutine,
 // and this executor exists to avoid the cost of a queue.
-asio::any_io_executor InlineExecutor();
+//
+// On both executors, `budget` is the current one while a task runs. It may be null.
+asio::any_io_executor InlineExecutor(ReadBudget* budget = nullptr);
 
 // Returns an Asio executor that posts every task to `executor`. `executor` must outlive these
 // tasks.
-asio::any_io_executor AsioExecutor(Executor& executor);
+asio::any_io_executor AsioExecutor(Executor& executor, ReadBudget* budget = nullptr);
 
 namespace internal {
 
 // Returns whether `executor` is InlineExecutor(), and this thread is deep in its tasks.
 bool IsNestedDeeply(const asio::any_io_executor& executor);
-// Runs `task` as soon as this thread's innermost inline task has ended. REQUIRES: there is one.
-void RunAfterInlineTask(Task task);
+// Runs `task` as soon as this thread's innermost inline task has ended.
+// REQUIRES: IsNestedDeeply(executor).
+void RunAfterInlineTask(const asio::any_io_executor& executor, Task task);
 
 // Implements AwaitCallback(). This template is compiled for each T, and not for each caller.
 template <typename T>
@@ -53,7 +58,7 @@ asio::awaitable<T> AwaitAnyCallback(absl::AnyInvocable<void(absl::AnyInvocable<v
       auto resume = [handler = std::move(handler), value = std::move(value)]() mutable {
         std::move(handler)(std::move(value));
       };
-      if (IsNestedDeeply(executor)) return RunAfterInlineTask(std::move(resume));
+      if (IsNestedDeeply(executor)) return RunAfterInlineTask(executor, std::move(resume));
       asio::dispatch(executor, std::move(resume));
     });
   };

@@ -1,6 +1,9 @@
 #include "common/server/handler_runner.h"
 
+#include <chrono>
 #include <exception>
+
+#include <grpcpp/server_context.h>
 
 #include "common/base/log.h"
 #include "common/base/your_code_here.h"
@@ -10,6 +13,17 @@ namespace {
 
 constexpr std::array kOutcomeNames = {"ok",     "error",         "region_error", "busy",
                                       "closed", "unimplemented", "failed"};
+
+// A read that began later than this would seldom end before its caller tries again.
+constexpr Duration kPoolWaitMax = std::chrono::seconds(1);
+constexpr std::chrono::milliseconds kPoolBackoff(250);
+
+asio::awaitable<absl::Status> ReadUnlessLate(const Clock& clock, Duration latest,
+                                             asio::awaitable<void> read) {
+  if (clock.Now() > latest) co_return ServerIsOverloaded("too many long reads wait", kPoolBackoff);
+  co_await std::move(read);
+  co_return ReadBudget::Current()->status();
+}
 
 }  // namespace
 
@@ -66,6 +80,20 @@ void HandlerRunner::Running::Fail() {
 void HandlerRunner::Running::LeaveOpen(const absl::Status& error) {
   outcome = RegionErrorOf(error) ? Outcome::kRegionError : Outcome::kError;
   status = Unavailable("the result is unknown: ", MessageOf(error));
+}
+
+asio::awaitable<absl::Status> HandlerRunner::ReadInPool(UnaryCall& call,
+                                                        const google::protobuf::Message& request,
+                                                        asio::awaitable<void> read) {
+  const Duration now = clock_.Now();
+  call.budget().Lift([this, &call, end = now + CallerTimeout(request, call.caller())] {
+    const bool has_gone = call.caller().IsCancelled() || clock_.Now() > end;
+    return has_gone ? ServerIsBusy("the read takes longer than its caller waits")
+                    : absl::OkStatus();
+  });
+  return asio::co_spawn(AsioExecutor(*pool_, &call.budget()),
+                        ReadUnlessLate(clock_, now + kPoolWaitMax, std::move(read)),
+                        asio::use_awaitable);
 }
 
 HandlerRunner::Method& HandlerRunner::MethodOf(const std::string& name) {

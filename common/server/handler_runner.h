@@ -1,11 +1,16 @@
 // HandlerRunner turns handlers into rpcs. It limits how many requests run, counts them in the
 // metrics, and puts the errors of handlers into their responses.
 //
+// A read begins on the thread that has received it, which Raft may need, too. If it uses up its
+// ReadBudget there, its result is dropped, and its handler runs again in a small pool of threads.
+// In the pool, it may go on for as long as its caller waits.
+//
 // Thread-safety: none, but the rpcs are safe.
 #pragma once
 
 #include <array>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <type_traits>
@@ -31,6 +36,12 @@ concept ResponseWithData =
     (requires(Response r) { r.kvs(); }) || (requires(Response r) { r.pairs(); }) ||
     (requires(Response r) { r.locks(); });
 
+// An AlwaysLong request begins in the pool. The steps of a query do not show what it computes, and
+// a scan of locks may also write.
+template <typename Request>
+concept AlwaysLong =
+    std::is_same_v<Request, coprocessor::Request> || (requires(Request r) { r.max_version(); });
+
 class HandlerRunner {
  public:
   // All arguments must outlive this object, which must outlive its rpcs.
@@ -52,6 +63,9 @@ class HandlerRunner {
   absl::Status CheckOpen() const {
     return gate_.is_closed() ? Unavailable("the server is shutting down") : absl::OkStatus();
   }
+
+  // Returns the threads for long reads.
+  Executor& pool() { return *pool_; }
 
  private:
   // Outcome is how a request ended, as the metrics show it.
@@ -88,15 +102,28 @@ class HandlerRunner {
   };
 
   Method& MethodOf(const std::string& name);
+  // Runs `read` in the pool. Errors: "server is busy", and the result of `read` does not count.
+  asio::awaitable<absl::Status> ReadInPool(UnaryCall& call,
+                                           const google::protobuf::Message& request,
+                                           asio::awaitable<void> read);
+
+  template <typename T>
+  static asio::awaitable<void> Assign(asio::awaitable<T> coroutine, T& result) {
+    result = co_await std::move(coroutine);
+  }
 
   // The path of a small request is short on purpose: pass the gate, run the handler on the gRPC
   // thread, fill in the response, and count it. It takes no lock.
   template <typename Request, typename Response>
   void Run(Method& method, const Handler<Request, Response>& handler, UnaryCall& call) {
+    // The check of a transaction's reads is urgent, but only reads, too.
+    const bool only_reads =
+        call.kind() == CallKind::kReading || std::is_same_v<Request, kvextpb::RangesRequest>;
     switch (gate_.Enter()) {
       case RequestGate::Verdict::kEntered:
         // Run the handler on this thread until it first suspends.
-        return StartCoroutine(InlineExecutor(), Handle(method, handler, call));
+        return StartCoroutine(InlineExecutor(only_reads ? &call.budget() : nullptr),
+                              Handle(method, handler, call));
       case RequestGate::Verdict::kFull:
         method.Count(Outcome::kBusy);
         Respond<Response>(call, ServerIsBusy("too many requests are running"));
@@ -116,7 +143,15 @@ class HandlerRunner {
       absl::Status parsed = call.Parse(request);
       if (parsed.ok() && !call.TryEnter(request)) parsed = co_await call.AwaitStart(request);
       if (parsed.ok()) {
-        absl::StatusOr<Response> result = co_await handler(request);
+        absl::StatusOr<Response> result;
+        if constexpr (!AlwaysLong<Request>) result = co_await handler(request);
+        if (AlwaysLong<Request> || !call.budget().status().ok()) {
+          result = absl::StatusOr<Response>();
+          asio::awaitable<void> read = Assign(handler(request), result);
+          const absl::Status ended = co_await ReadInPool(call, request, std::move(read));
+          if (!ended.ok()) result = ended;
+        }
+        call.budget().ReleaseMemory();
         if (LeavesCommitOpen(request, result.status())) {
           running.LeaveOpen(result.status());
           co_return;
@@ -174,6 +209,7 @@ class HandlerRunner {
   Metrics& metrics_;
   Clock& clock_;
   std::map<std::string, Method> methods_;
+  const std::unique_ptr<Executor> pool_ = MakeThreadExecutor({.threads = 2, .name = "long-reads"});
 };
 
 }  // namespace tinykv

@@ -54,6 +54,7 @@ class MemoryBudget {
   bool Reserve(uint64_t bytes, grpc_call* call, Reservation& reservation);
 
   uint64_t reserved_bytes() const;
+  uint64_t bytes_max() const { return bytes_max_; }
 
  private:
   const uint64_t bytes_max_;

@@ -19,6 +19,7 @@
 #include "absl/status/status.h"
 #include "common/security/role.h"
 #include "common/server/admission/admission.h"
+#include "common/server/call_budget.h"
 #include "common/server/memory_budget.h"
 #include "common/transport/stream_handlers.h"
 
@@ -88,6 +89,10 @@ class UnaryCall {
   asio::awaitable<absl::Status> AwaitStart(const google::protobuf::Message& request);
   void NoteAnswer(bool has_succeeded) { ticket_.NoteAnswer(has_succeeded); }
 
+  CallKind kind() const { return ticket_.kind; }
+  const grpc::CallbackServerContext& caller() const { return *context_; }
+  CallBudget& budget() { return budget_; }
+
   // Reserves memory for a response that may be large. Errors: "server is busy".
   absl::Status ReserveFor(const google::protobuf::Message& response);
   void SetResponse(const google::protobuf::Message& response);
@@ -114,6 +119,7 @@ class UnaryCall {
   bool must_enter_ = false;
   MemoryBudget::Reservation request_memory_;
   MemoryBudget::Reservation response_memory_;
+  CallBudget budget_{rules_.responses, rules_.request_bytes_max};
 };
 
 struct Rpc {

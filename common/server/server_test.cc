@@ -19,9 +19,11 @@
 #include <string_view>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "common/base/address.h"
+#include "common/base/read_budget.h"
 #include "common/base/status.h"
 #include "common/base/text_test_util.h"
 #include "common/env/coroutine.h"
@@ -158,6 +160,52 @@ class ServerTest : public testing::Test {
   std::shared_ptr<grpc::Channel> channel_;
   std::unique_ptr<tinykvpb::TinyKv::Stub> stub_;
 };
+
+TEST_F(ServerTest, RunsALongReadAgainOnAnotherThread) {
+  std::vector<std::thread::id> threads;
+  AnswerGetsWith([&]() -> Answer {
+    threads.push_back(std::this_thread::get_id());
+    // Like a faulty solution, this handler takes an error for the end of the data.
+    int parts = 0;
+    while (parts < 5 && ReadBudget::Current()->Spend(ReadBudget::kSteps, 0)) ++parts;
+    kvrpcpb::RawGetResponse response;
+    response.set_value(std::to_string(parts));
+    return response;
+  });
+  Start();
+  kvrpcpb::RawGetResponse response;
+  ASSERT_TRUE(Get(&response).ok());
+  EXPECT_EQ(response.value(), "5");
+  ASSERT_EQ(threads.size(), 2u);
+  EXPECT_NE(threads[0], threads[1]);
+}
+
+TEST_F(ServerTest, StopsALongReadWhoseCallerHasGone) {
+  std::counting_semaphore<> attempts(0);
+  AnswerGetsWith([&]() -> Answer {
+    attempts.release();
+    while (ReadBudget::Current()->Spend(1, 0)) std::this_thread::yield();
+    return ReadBudget::Current()->status();
+  });
+  Start();
+  const auto get = StartGet();
+  for (int attempt = 0; attempt < 2; ++attempt) attempts.acquire();
+  get->context.TryCancel();
+  EXPECT_EQ(get->status.get_future().get().error_code(), grpc::StatusCode::CANCELLED);
+  server_->Shutdown(kForEver);  // It waits for the handler.
+}
+
+TEST_F(ServerTest, RefusesAReadBeforeItOutgrowsTheMemoryForResponses) {
+  AnswerGetsWith([]() -> Answer {
+    EXPECT_EQ(ReadBudget::Keep(20 << 20), absl::OkStatus());
+    TKV_RETURN_IF_ERROR(ReadBudget::Keep(40 << 20));
+    return kvrpcpb::RawGetResponse();
+  });
+  Start({.buffer_bytes_max = 32 << 20});
+  kvrpcpb::RawGetResponse response;
+  ASSERT_TRUE(Get(&response).ok());
+  EXPECT_EQ(response.refusal(), kvrpcpb::OutOfResources);
+}
 
 TEST_F(ServerTest, RunsTheHandlerOfARequest) {
   handlers_.raw_get = [](const kvrpcpb::RawGetRequest& request) -> asio::awaitable<Answer> {

@@ -54,7 +54,8 @@ void PutShortValue(std::string* out, const std::optional<std::string>& value) {
 }
 
 // Reads the last optional field, which is the rest of a record.
-bool GetShortValue(std::string_view input, std::optional<std::string>* value) {
+template <typename Bytes>
+bool GetShortValue(std::string_view input, std::optional<Bytes>* value) {
   if (input.empty()) return true;
   if (input.front() != kShortValueTag) return false;
   input.remove_prefix(1);
@@ -111,7 +112,12 @@ absl::StatusOr<LockRecord> DecodeLock(std::string_view bytes) {
 }
 
 absl::StatusOr<WriteRecord> DecodeWrite(std::string_view bytes) {
-  WriteRecord write;
+  TKV_ASSIGN_OR_RETURN(const WriteView write, ViewWrite(bytes));
+  return WriteRecord{write.kind, write.start, std::optional<std::string>(write.short_value)};
+}
+
+absl::StatusOr<WriteView> ViewWrite(std::string_view bytes) {
+  WriteView write;
   if (!GetKind(&bytes, &write.kind) || !GetOrdered64(&bytes, &write.start) ||
       !GetShortValue(bytes, &write.short_value)) {
     return DataLoss("the write record is damaged, or a newer version of TinyKV has written it");

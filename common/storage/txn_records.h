@@ -70,11 +70,19 @@ struct WriteRecord {
   bool operator==(const WriteRecord&) const = default;
 };
 
+// WriteView is a WriteRecord whose value points into the encoded record.
+struct WriteView {
+  RecordKind kind = RecordKind::kPut;
+  uint64_t start = 0;
+  std::optional<std::string_view> short_value = std::nullopt;
+};
+
 std::string Encode(const LockRecord& lock);
 std::string Encode(const WriteRecord& write);
 // Errors: kDataLoss. The message does not name the key, so the caller should add it.
 absl::StatusOr<LockRecord> DecodeLock(std::string_view bytes);
 absl::StatusOr<WriteRecord> DecodeWrite(std::string_view bytes);
+absl::StatusOr<WriteView> ViewWrite(std::string_view bytes);
 
 // VersionKey is a storage key in kDefault or kWrite.
 struct VersionKey {

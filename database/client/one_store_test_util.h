@@ -16,7 +16,7 @@
 #include "common/client/txn/database.h"
 #include "common/server/error_response.h"
 #include "common/storage/region_error.h"
-#include "database/txn/large_data/packed_pairs.h"
+#include "database/txn/large_data/direct_scan.h"
 #include "database/txn/locks/pessimistic_locks.h"
 #include "database/txn/serializable/serializable_calls.h"
 #include "graders/sim/model_storage.h"
@@ -131,7 +131,7 @@ class OneStore final : public Cluster {
     }
     if (const auto* scan = std::get_if<kvrpcpb::ScanRequest>(&request);
         scan != nullptr && !is_old) {
-      TKV_CO_ASSIGN_OR_RETURN(const auto page, co_await scan_(*scan));
+      TKV_CO_ASSIGN_OR_RETURN(const auto page, co_await txn::KvScanDirectly(handlers_, *scan));
       if (!page.packed_pairs().empty()) ++packed_pages;
       co_return TxnResponse(page);
     }
@@ -162,8 +162,6 @@ class OneStore final : public Cluster {
       {.new_timestamp = [this] { return Timestamp(); }},
       txn::PessimisticLocks::With({.clock = clock_, .ask_primary = ask_primary_})};
   txn::SerializableCalls checks_{{handlers_, clock_, executor_}};
-  const txn::ScanHandler scan_ =
-      txn::WithPackedPairs(std::bind_front(&txn::TxnHandlers::KvScan, &handlers_));
 };
 
 class ClientLocksTest : public testing::Test {

@@ -28,19 +28,22 @@ uint64_t TimestampOf(const auto& request) { return request.version(); }
 inline uint64_t TimestampOf(const coprocessor::Request& request) { return request.start_ts(); }
 inline uint64_t TimestampOf(const kvextpb::ChangesRequest& request) { return request.after(); }
 
-// A scan that has reached its limit has not seen the keys after its last pair.
+// A scan that has reached its limit, or has ended early, has not seen the rest of its range.
 template <typename Request, typename Response>
 rangepb::DeletedRange ScannedBy(const Request& request, const Response& response) {
   rangepb::DeletedRange range = ranges::RangeOf(request.start_key(), request.end_key());
   if (std::is_same_v<Request, lockpb::ScanRequest> && request.reverse()) {
     range.mutable_start_key()->swap(*range.mutable_end_key());
   }
-  if (response.pairs().empty() || std::cmp_less(response.pairs_size(), request.limit())) {
-    return range;
+  std::string resume_key;
+  if constexpr (requires { response.resume_key(); }) {
+    resume_key = response.resume_key();
+  } else if (!response.pairs().empty() && std::cmp_equal(response.pairs_size(), request.limit())) {
+    resume_key = response.pairs().rbegin()->key();
+    if (!request.reverse()) resume_key += '\0';
   }
-  const std::string& last = response.pairs().rbegin()->key();
-  if (last.empty()) return range;
-  request.reverse() ? range.set_start_key(last) : range.set_end_key(last + '\0');
+  if (resume_key.empty()) return range;
+  request.reverse() ? range.set_start_key(resume_key) : range.set_end_key(resume_key);
   return range;
 }
 

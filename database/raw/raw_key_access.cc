@@ -36,6 +36,7 @@ class RawKeysOfStore final : public RawKeyAccess {
         limits_(RawLimitsOf(parts.config.limits)),
         check_level_(std::bind_front(parts.check_level, control::kLevelOfRawKeys)),
         raw_(space_, parts.date, *waiting_),
+        commands_(raw_, limits_, parts.pool),
         sweeper_(raw_, parts.store.engines().kv, parts.region_to_sweep, /*has_transactions=*/true,
                  parts.monitor) {
     sweeper_.RunOn(*sweeping_, parts.trusts_clock);
@@ -46,7 +47,6 @@ class RawKeysOfStore final : public RawKeyAccess {
   ~RawKeysOfStore() override {
     watched_.reset();
     sweeping_.reset();
-    ranges_.reset();
     waiting_.reset();
   }
 
@@ -67,7 +67,7 @@ class RawKeysOfStore final : public RawKeyAccess {
   }
 
   void AddTikvCalls(TikvService& service) override {
-    AddRawPortCalls(service, commands_, *ranges_, check_level_);
+    AddRawPortCalls(service, commands_, check_level_);
   }
 
   void Close() override { sweeping_.reset(); }
@@ -108,11 +108,10 @@ class RawKeysOfStore final : public RawKeyAccess {
   const RawLimits limits_;
   const std::function<absl::Status()> check_level_;
   std::unique_ptr<Executor> waiting_ = MakeThreadExecutor({.name = "raw-commands"});
-  std::unique_ptr<Executor> ranges_ = MakeThreadExecutor({.threads = 2, .name = "raw-ranges"});
   std::unique_ptr<Executor> sweeping_ = MakeThreadExecutor({.name = "expiry"});
   RawKeySpace space_{shared_};
   RawStorage raw_;
-  RawCommands commands_{raw_, limits_, *ranges_};
+  RawCommands commands_;
   ExpirySweeper sweeper_;
   std::shared_ptr<void> watched_;
 };

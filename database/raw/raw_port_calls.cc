@@ -4,9 +4,6 @@
 #include <type_traits>
 #include <utility>
 
-#include <asio/co_spawn.hpp>
-
-#include "common/env/coroutine.h"
 #include "database/tikv/raw_calls.h"
 #include "database/tikv/raw_port_mark.h"
 
@@ -61,18 +58,11 @@ RawCommands::Answer<Response> ServeRawClient(const Handler<Request, Response>& h
 
 }  // namespace
 
-void AddRawPortCalls(TikvService& service, RawCommands& commands, Executor& scans,
-                     const LevelCheck& check) {
+void AddRawPortCalls(TikvService& service, RawCommands& commands, const LevelCheck& check) {
   service.AcceptRawPort();
   ForEachTikvRawCall(
       commands, [&]<typename Request, typename Response>(const char* name, Role role, CallKind kind,
                                                          Handler<Request, Response> handler) {
-        if constexpr (std::is_same_v<Request, tikvpb::RawScanRequest>) {
-          // Even a short scan may step over a whole region, which must not block gRPC or Raft.
-          handler = [&scans, scan = handler](const Request& request) {
-            return asio::co_spawn(AsioExecutor(scans), scan(request), asio::use_awaitable);
-          };
-        }
         service.Add<Request, Response>(name, role, kind, [handler, &check](const Request& request) {
           return ServeRawClient(handler, check, request);
         });

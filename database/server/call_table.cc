@@ -9,7 +9,7 @@
 #include "database/tikv/tikv_reads.h"
 #include "database/tikv/tikv_service.h"
 #include "database/tikv/tikv_writes.h"
-#include "database/txn/large_data/packed_pairs.h"
+#include "database/txn/large_data/direct_scan.h"
 #include "database/txn/locks/pessimistic_locks.h"
 
 namespace tinykv::txn {
@@ -43,7 +43,7 @@ void InstallTinyKvCalls(Server& server, DatabaseCalls& to) {
   // Guarded() makes a read at a timestamp fail if the old versions of its keys have changed since.
   table.kv_get = to.large.Guarded(table.kv_get);
   table.kv_batch_get = to.large.Guarded(table.kv_batch_get);
-  table.kv_scan = WithPackedPairs(to.large.Guarded(table.kv_scan));
+  table.kv_scan = to.large.Guarded(Bound(to.course.handlers, KvScanDirectly));
   table.kv_changes = to.large.Guarded(to.large.WithCheckForBreaks(table.kv_changes));
   table.coprocessor = to.large.Guarded(table.coprocessor);
   table.kv_prewrite = to.large.WithThreadsForLoads(table.kv_prewrite);

@@ -5,17 +5,18 @@
 #include <utility>
 
 #include "common/base/key_codec.h"
+#include "common/base/read_budget.h"
 #include "common/base/status.h"
+#include "database/txn/large_data/direct_scan.h"
 #include "stage4-txn/mvcc/mvcc_scanner.h"
 #include "stage4-txn/txn/get.h"
-#include "stage4-txn/txn/scan.h"
 
 namespace tinykv::txn {
 namespace {
 
 constexpr uint32_t kListedLocksMax = 10'240;
 
-// TikvRead applies the options of one request to the results of Get() and Scan().
+// TikvRead applies the options of one request to the results of Get() and ScanDirectly().
 class TikvRead {
  public:
   TikvRead(StorageReader& reader, const kvrpcpb::Context& context, uint64_t timestamp,
@@ -96,15 +97,16 @@ class TikvRead {
     rest.set_reverse(request.reverse());
     rest.set_limit(request.limit());
     rest.set_version(timestamp_);
+    rest.set_key_only(request.key_only());
+    const auto is_full = [most = size_t{ReadBudget::kPageBytes}](size_t size) {
+      return size >= most;
+    };
     const uint64_t step = std::max(request.sample_step(), 1U);
     lockpb::ScanResponse response;
     uint64_t seen = 0;
     size_t bytes = 0;
     while (true) {
-      TKV_ASSIGN_OR_RETURN(kvrpcpb::ScanResponse page, Scan(reader_, rest));
-      if (page.pairs().empty()) return response;
-      const std::string& last = page.pairs().rbegin()->key();
-      request.reverse() ? rest.set_end_key(last) : rest.set_start_key(last + '\0');
+      TKV_ASSIGN_OR_RETURN(kvrpcpb::ScanResponse page, ScanDirectly(reader_, rest, is_full));
       for (kvrpcpb::KvPair& found : *page.mutable_pairs()) {
         lockpb::KvPair pair;
         pair.set_allocated_key(found.release_key());
@@ -115,12 +117,14 @@ class TikvRead {
         }
         if (!pair.has_error() && seen++ % step != 0) continue;
         if (request.key_only()) pair.set_allocated_value(nullptr);
-        bytes += sizeof(pair) + pair.key().size() + pair.value().size();
         TKV_RETURN_IF_ERROR(CheckReadSize(bytes));
+        bytes += sizeof(pair) + pair.key().size() + pair.value().size();
         *response.add_pairs() = std::move(pair);
         if (std::cmp_equal(response.pairs_size(), request.limit())) return response;
       }
-      if (std::cmp_less(page.pairs_size(), request.limit())) return response;
+      if (page.resume_key().empty()) return response;
+      request.reverse() ? rest.set_end_key(page.resume_key())
+                        : rest.set_start_key(page.resume_key());
     }
   }
 
@@ -189,8 +193,8 @@ TikvAnswer<lockpb::BatchGetResponse> TikvBatchGet(TxnHandlers& handlers,
     TKV_CO_ASSIGN_OR_RETURN(const bool is_found, read.ReadKey(key, pair));
     if (!is_found) continue;
     pair.set_key(key);
-    bytes += sizeof(pair) + pair.ByteSizeLong();
     TKV_CO_RETURN_IF_ERROR(CheckReadSize(bytes));
+    bytes += sizeof(pair) + pair.ByteSizeLong();
     *response.add_pairs() = std::move(pair);
   }
   co_return response;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/base/read_budget.h"
 #include "common/base/status.h"
 #include "lsm/db/db_iterator.h"
 #include "lsm/table/merging_iterator.h"
@@ -33,6 +34,57 @@ Bounds BoundsOf(const ReadOptions& options) {
   if (end && (!bounds.upper || *end < *bounds.upper)) bounds.upper = end;
   return bounds;
 }
+
+// BudgetedIterator fails when its budget does. It lies below the DBIterator, of which one step can
+// pass any number of deleted keys.
+//
+// Thread-safety: none.
+class BudgetedIterator final : public Iterator {
+ public:
+  BudgetedIterator(std::unique_ptr<Iterator> versions, ReadBudget& budget)
+      : versions_(std::move(versions)), budget_(budget) {}
+
+  bool Valid() const override { return is_valid_; }
+  void SeekToFirst() override {
+    versions_->SeekToFirst();
+    Spend(ReadBudget::kStepsOfSeek);
+  }
+  void SeekToLast() override {
+    versions_->SeekToLast();
+    Spend(ReadBudget::kStepsOfSeek);
+  }
+  void Seek(std::string_view target) override {
+    versions_->Seek(target);
+    Spend(ReadBudget::kStepsOfSeek);
+  }
+  void SeekForPrev(std::string_view target) override {
+    versions_->SeekForPrev(target);
+    Spend(ReadBudget::kStepsOfSeek);
+  }
+  void Next() override {
+    versions_->Next();
+    Spend(1);
+  }
+  void Prev() override {
+    versions_->Prev();
+    Spend(1);
+  }
+  std::string_view key() const override { return versions_->key(); }
+  std::string_view value() const override { return versions_->value(); }
+  absl::Status status() const override {
+    return budget_.status().ok() ? versions_->status() : budget_.status();
+  }
+
+ private:
+  void Spend(uint64_t steps) {
+    const bool has_record = versions_->Valid();
+    is_valid_ = budget_.Spend(steps, has_record ? value().size() : 0) && has_record;
+  }
+
+  const std::unique_ptr<Iterator> versions_;
+  ReadBudget& budget_;
+  bool is_valid_ = false;
+};
 
 }  // namespace
 
@@ -167,6 +219,9 @@ std::unique_ptr<Iterator> DBImpl::NewIterator(const ReadOptions& options,
   std::unique_ptr<Iterator> versions = NewMergingIterator(std::move(iterators));
   if (planner_ != nullptr && !options.prefix) {
     versions = planner_->Watch(column_family, std::move(versions), tombstones);
+  }
+  if (options.budget != nullptr) {
+    versions = std::make_unique<BudgetedIterator>(std::move(versions), *options.budget);
   }
   return NewDBIterator(std::move(versions), {.sequence = sequence,
                                              .lower_bound = bounds.lower,

@@ -3,6 +3,7 @@
 #include <map>
 
 #include "common/base/random.h"
+#include "common/base/read_budget.h"
 #include "common/base/strings.h"
 #include "lsm/db/db_test_util.h"
 
@@ -12,6 +13,26 @@ namespace {
 std::string NumberedKey(uint64_t number) {
   const std::string digits = std::to_string(number);
   return Concat("key", std::string(6 - digits.size(), '0'), digits);
+}
+
+class BudgetWithoutExtension final : public ReadBudget {
+  absl::Status CheckExtension() override { return absl::AbortedError("spent"); }
+  absl::Status Reserve(size_t) override { return absl::OkStatus(); }
+};
+
+TEST_F(DBTest, StopsAnIteratorAmongDeletedKeysWhenItsBudgetIsSpent) {
+  options_.memtable_bytes = 8 << 20;  // No compaction may drop the deletions.
+  Open();
+  WriteBatch batch;
+  for (uint64_t i = 0; i < 2 * ReadBudget::kSteps; ++i) batch.Delete(0, NumberedKey(i));
+  ASSERT_TRUE(db_->Write({}, batch).ok());
+  for (const auto seek : {&Iterator::SeekToFirst, &Iterator::SeekToLast}) {
+    BudgetWithoutExtension budget;
+    const auto at = db_->NewIterator({.budget = &budget}, 0);
+    (*at.*seek)();
+    EXPECT_FALSE(at->Valid());
+    EXPECT_TRUE(absl::IsAborted(at->status()));
+  }
 }
 
 TEST_F(DBTest, ReturnsTheLastWrite) {

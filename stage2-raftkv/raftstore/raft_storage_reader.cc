@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "common/base/read_budget.h"
 #include "common/base/status.h"
 #include "common/storage/region_error.h"
 #include "stage1-standalone/engine_access.h"
@@ -68,6 +69,10 @@ class RegionReader final : public StorageReader {
     TKV_RETURN_IF_ERROR(Covers(key));
     auto value = kv_.Get({.snapshot = snapshot_.get()}, EngineId(column_family), key);
     if (!value.ok()) return RetryAfterDamage(value.status(), region());
+    ReadBudget* const budget = ReadBudget::Current();
+    const size_t bytes = value->has_value() ? (*value)->size() : 0;
+    if (budget != nullptr && !budget->Spend(ReadBudget::kStepsOfSeek, bytes))
+      return budget->status();
     return value;
   }
 
@@ -83,7 +88,8 @@ class RegionReader final : public StorageReader {
     return std::make_unique<RegionIterator>(kv_.NewIterator({.snapshot = snapshot_.get(),
                                                              .lower_bound = std::move(lower),
                                                              .upper_bound = std::move(upper),
-                                                             .prefix = options.prefix},
+                                                             .prefix = options.prefix,
+                                                             .budget = ReadBudget::Current()},
                                                             EngineId(column_family)),
                                             permit_);
   }

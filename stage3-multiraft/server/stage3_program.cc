@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/server/handler_runner.h"
 #include "stage3-multiraft/extras/raw/expiry_sweeper.h"
 #include "stage3-multiraft/extras/raw/raw_commands.h"
 #include "stage3-multiraft/server/region_server.h"
@@ -23,7 +24,8 @@ class RawStore final : public RegionServer {
     TKV_RETURN_IF_ERROR(Start(server, metrics));
     const DateSource date = [this] { return hooks().Date(); };
     raw_ = std::make_unique<RawStorage>(client_storage(), date, *waiting_);
-    commands_ = std::make_unique<RawCommands>(*raw_, RawLimitsOf(config.limits), *ranges_);
+    commands_ =
+        std::make_unique<RawCommands>(*raw_, RawLimitsOf(config.limits), server.runner().pool());
     InstallRawCommands(server, *commands_);
     if (config.tikv_protocol) additions().ServeTikvRaw(server, *commands_, region_parts());
     sweeper_ = std::make_unique<ExpirySweeper>(
@@ -45,7 +47,6 @@ class RawStore final : public RegionServer {
   std::unique_ptr<ExpirySweeper> sweeper_;
   // The threads end before the members above, which their tasks use.
   const std::unique_ptr<Executor> waiting_ = MakeThreadExecutor({.name = "commands"});
-  const std::unique_ptr<Executor> ranges_ = MakeThreadExecutor({.name = "ranges"});
   std::unique_ptr<Executor> sweeping_ = MakeThreadExecutor({.name = "expiry"});
   std::shared_ptr<void> watched_;
 };

@@ -46,7 +46,6 @@ absl::StatusOr<coprocessor::Response> ResponseTo(const absl::Status& error, cons
 
 asio::awaitable<absl::StatusOr<coprocessor::Response>> Coprocessor::Handle(
     const coprocessor::Request& request) {
-  co_await SwitchTo(executor_);
   if (request.ranges().empty()) co_return InvalidArgument("the request has no ranges");
   txn::KeyRange keys = {.start = request.ranges(0).start(),
                         .end = request.ranges().rbegin()->end()};

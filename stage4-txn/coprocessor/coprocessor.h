@@ -15,8 +15,8 @@ namespace tinykv::sql {
 
 class Coprocessor {
  public:
-  // Requests run on `executor`, and read what the transactions of `txn` have written. The arguments
-  // must outlive the coprocessor, and it must outlive all requests.
+  // Requests read what the transactions of `txn` have written. Long ones let other tasks of
+  // `executor` run in between. The arguments must outlive the coprocessor, and it all requests.
   Coprocessor(txn::TxnHandlers& txn, Executor& executor) : txn_(txn), executor_(executor) {}
 
   // Returns the whole result, or the lock that stands in the way. What the user has done wrong is a

@@ -1,5 +1,6 @@
 #include "stage4-txn/coprocessor/result.h"
 
+#include "common/base/read_budget.h"
 #include "common/base/status.h"
 #include "stage4-txn/coprocessor/rows/datum.h"
 
@@ -17,6 +18,7 @@ absl::Status ResultTooLarge(size_t bytes_max) {
 
 absl::Status ResultWriter::Add(const Batch& batch, const Rows& rows) {
   for (const uint32_t row : rows) {
+    TKV_RETURN_IF_ERROR(ReadBudget::Keep(full_chunks_bytes_));
     std::string& out = NextRow();
     for (const uint32_t offset : offsets_) {
       AppendDatum(batch.columns[offset], row, out);
@@ -27,6 +29,7 @@ absl::Status ResultWriter::Add(const Batch& batch, const Rows& rows) {
 }
 
 absl::Status ResultWriter::Add(const std::vector<Value>& row) {
+  TKV_RETURN_IF_ERROR(ReadBudget::Keep(full_chunks_bytes_));
   std::string& out = NextRow();
   for (const uint32_t offset : offsets_) {
     if (offset >= row.size()) return Internal("a row of the result has too few values");

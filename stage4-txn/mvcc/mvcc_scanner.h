@@ -65,7 +65,8 @@ class ReverseScanner {
   const uint64_t timestamp_;
 };
 
-// Limits the keys and values that one request reads into memory. Errors: kResourceExhausted.
+// Asks whether a request, which has read `bytes` of keys and values into memory, may read more.
+// Errors: kResourceExhausted; "server is busy".
 absl::Status CheckReadSize(size_t bytes);
 
 struct ScanOptions {

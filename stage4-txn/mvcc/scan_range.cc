@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/base/key_codec.h"
+#include "common/base/read_budget.h"
 #include "common/base/status.h"
 #include "stage4-txn/mvcc/mvcc_scanner.h"
 
@@ -21,8 +22,8 @@ absl::StatusOr<std::vector<Pair>> ReadAll(Scanner scanner, size_t limit) {
   while (pairs.size() < limit) {
     TKV_ASSIGN_OR_RETURN(std::optional<Pair> pair, scanner.Next());
     if (!pair) break;
-    bytes += sizeof(Pair) + pair->key.size() + pair->value.size();
     TKV_RETURN_IF_ERROR(CheckReadSize(bytes));
+    bytes += sizeof(Pair) + pair->key.size() + pair->value.size();
     pairs.push_back(*std::move(pair));
   }
   return pairs;
@@ -51,7 +52,7 @@ void SkipTo(StorageIterator& iterator, const VersionKey& target) {
 
 absl::Status CheckReadSize(size_t bytes) {
   constexpr size_t kBytesMax = 256 << 20;
-  if (bytes <= kBytesMax) return absl::OkStatus();
+  if (bytes <= kBytesMax) return ReadBudget::Keep(bytes);
   return ResourceExhausted("the response would have more than ", kBytesMax >> 20,
                            " MiB; ask for fewer keys");
 }

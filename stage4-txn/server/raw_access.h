@@ -40,6 +40,7 @@ class RawAccess {
     std::function<bool()> trusts_clock = [] { return true; };
     DateSource date = [] { return DateRange::Of(SystemClock()); };
     Monitor& monitor = Monitor::None();
+    Executor& pool;  // for requests that pass a whole range
     // See StoreHooks::Watch().
     std::function<std::shared_ptr<void>(const char* name, Executor&)> watch = nullptr;
   };

@@ -79,7 +79,7 @@ class TxnParts {
                    .commit_timestamp = parts.commit_timestamp},
                   hooks_->locks()),
         verified_(parts.storage, handlers_, *cluster_, hooks_->collector()),
-        coprocessor_(handlers_, *queries_),
+        coprocessor_(handlers_, parts.server.runner().pool()),
         calls_(hooks_->Serve({handlers_, verified_, coprocessor_}, *commands_)),
         garbage_(std::make_unique<GarbageCollector>(
             database_, verified_, config_.txn.keep_versions,
@@ -105,7 +105,6 @@ class TxnParts {
 
  private:
   static constexpr Duration kDeadline = std::chrono::seconds(5);
-  static constexpr int kQueryThreads = 2;
 
   asio::awaitable<absl::StatusOr<uint64_t>> AskSafePoint() {
     absl::StatusOr<uint64_t> safe_point = co_await database_.OldestTimestamp();
@@ -135,8 +134,6 @@ class TxnParts {
   const std::shared_ptr<Storage> storage_;
   txn::TxnHandlers handlers_;
   txn::VerifiedCalls verified_;
-  const std::unique_ptr<Executor> queries_ =
-      MakeThreadExecutor({.threads = kQueryThreads, .name = "coprocessor"});
   sql::Coprocessor coprocessor_;
   const std::shared_ptr<void> calls_;
   std::unique_ptr<GarbageCollector> garbage_;
@@ -194,6 +191,7 @@ class ClusterStore final : public RegionServer {
         .trusts_clock = [this] { return hooks().TrustsClock(); },
         .date = [this] { return hooks().Date(); },
         .monitor = server.monitor(),
+        .pool = server.runner().pool(),
         .watch = parts.watch};
     watched_ = hooks().Watch("timestamps", *timers_);
     TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(parts, raw, make_hooks));
@@ -251,6 +249,7 @@ class Standalone final : public SchedulerServer {
                                                    : std::nullopt;
             },
         .monitor = server.monitor(),
+        .pool = server.runner().pool(),
         .watch = parts.watch};
     TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(parts, raw, make_hooks));
     return absl::OkStatus();

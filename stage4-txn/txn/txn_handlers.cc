@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/key_codec.h"
+#include "common/base/read_budget.h"
 #include "common/base/status.h"
 #include "common/storage/region_error.h"
 #include "stage4-txn/mvcc/mvcc_scanner.h"
@@ -101,16 +102,20 @@ asio::awaitable<absl::StatusOr<kvrpcpb::BatchGetResponse>> TxnHandlers::KvBatchG
       co_await ReaderAtSingleKeys(request.context(), std::move(keys), request.version()));
   kvrpcpb::BatchGetResponse response;
   size_t bytes = 0;
+  int unread = request.keys_size();
   for (const std::string& key : request.keys()) {
+    if (request.partial_ok() && bytes >= ReadBudget::kPageBytes) break;
+    --unread;
     TKV_CO_ASSIGN_OR_RETURN(auto found, Get(MvccReader(*reader), key, request.version()));
     if (found.not_found()) continue;
+    TKV_CO_RETURN_IF_ERROR(CheckReadSize(bytes));
     kvrpcpb::KvPair& pair = *response.add_pairs();
     pair.set_key(key);
     if (found.has_error()) *pair.mutable_error() = std::move(*found.mutable_error());
     pair.set_value(std::move(*found.mutable_value()));
     bytes += sizeof(pair) + pair.ByteSizeLong();
-    TKV_CO_RETURN_IF_ERROR(CheckReadSize(bytes));
   }
+  response.set_unread_keys(unread);
   co_return response;
 }
 

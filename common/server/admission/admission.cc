@@ -260,6 +260,10 @@ class TwoQueues final : public Admission {
 
 }  // namespace
 
+Duration CallerTimeout(const Message& request, const grpc::CallbackServerContext& caller) {
+  return TimeoutOf(ContextIn(request), caller);
+}
+
 std::unique_ptr<Admission> Admission::Make(const RequestGate& gate, Metrics& metrics,
                                            const Clock& clock) {
   return std::make_unique<TwoQueues>(gate, metrics, clock);

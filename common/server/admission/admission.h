@@ -35,6 +35,10 @@ enum class CallKind {
   kBatch,  // Each call in this stream has its own kind.
 };
 
+// Returns for how long the caller will wait for the answer to `request`.
+Duration CallerTimeout(const google::protobuf::Message& request,
+                       const grpc::CallbackServerContext& caller);
+
 class Admission {
  public:
   // A Ticket follows one request, from TryEnter() until gRPC has sent the response.

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/base/limit.h"
+#include "common/base/read_budget.h"
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "stage3-multiraft/extras/raw/stored_value.h"
@@ -24,6 +25,7 @@ class PairList {
   explicit PairList(uint64_t bytes_max) : bytes_max_(bytes_max) {}
 
   absl::Status Add(std::string_view key, std::string_view value) {
+    TKV_RETURN_IF_ERROR(ReadBudget::Keep(bytes_));
     bytes_ += sizeof(kvrpcpb::KvPair) + key.size() + value.size();
     if (bytes_ > bytes_max_ && !response_.pairs().empty()) {
       return ResourceExhausted("the response would have more than ", bytes_max_,
