@@ -28,7 +28,8 @@ usage: ./tinykv bench WHAT [--json FILE] [FLAGS]
 Builds a benchmark and runs it. WHAT is
   apps       the transactions, scans and raw requests of applications, next to PostgreSQL, etcd
              and another build of TinyKV, without and with a network delay; the cost of TLS
-  overload   the rate and the latency with up to 50 times too many clients, next to PostgreSQL
+  overload   the rate and the latency with up to 50 times too many clients, next to PostgreSQL;
+             a spike, a hot counter and costly scans, in C++ and in Python
   stores     the rate of a cluster that grows from 3 to 12 stores under load, each of them with an
              equal share of a processor
   ycsb       workloads A to F of go-ycsb, with raw requests and with transactions

@@ -146,7 +146,9 @@ absl::Status Generator::Load(const Workload& workload) {
   return system_.FinishLoad();
 }
 
-absl::StatusOr<RunResult> Generator::Run(const Workload& workload, RunTimes times) {
+absl::StatusOr<RunResult> Generator::Run(const Workload& workload, const RunTimes& times) {
+  const std::vector<Duration>& arrivals = times.arrivals;
+  if (!arrivals.empty()) TKV_RETURN_IF_ERROR(SetClients(static_cast<uint32_t>(arrivals.size())));
   if (sessions_.empty()) return FailedPrecondition("there are no clients");
   const Clock& clock = SystemClock();
   const Duration first = clock.Now();
@@ -156,6 +158,10 @@ absl::StatusOr<RunResult> Generator::Run(const Workload& workload, RunTimes time
   for (const auto& session : sessions_) clients.push_back({*session, *timers_, seeds_.Fork(), end});
   timeline_ = std::vector<std::atomic<uint32_t>>((end - first) / kTimelineInterval);
   const Step step = [&](Client& client) -> asio::awaitable<absl::StatusOr<bool>> {
+    if (!arrivals.empty()) {
+      const Duration due = first + arrivals[static_cast<size_t>(&client - clients.data())];
+      co_await SleepFor(client.timers, std::max(due - clock.Now(), Duration(0)));
+    }
     const Duration began = clock.Now();
     const absl::Status status = co_await Perform(client, workload.Next(client.random));
     const Duration now = clock.Now();
@@ -168,7 +174,7 @@ absl::StatusOr<RunResult> Generator::Run(const Workload& workload, RunTimes time
     } else if (!status.ok() && !absl::IsAborted(status)) {
       co_return status;
     }
-    co_return now < end;
+    co_return arrivals.empty() && now < end;
   };
   TKV_RETURN_IF_ERROR(RunClients(clients, step));
   const RunResult result = SumUp(clients, times.measured);

@@ -19,6 +19,9 @@ namespace tinykv::bench::apps {
 struct RunTimes {
   Duration warm_up = {};
   Duration measured = {};
+  // If this is not empty, the run has a client for each of these times from its start. The client
+  // then performs one operation, whether or not the earlier ones have ended.
+  std::vector<Duration> arrivals = {};
 };
 
 inline constexpr Duration kTimelineInterval = std::chrono::milliseconds(10);
@@ -49,7 +52,7 @@ class Generator {
 
   // Runs all clients. A latency includes the repetitions after conflicts.
   // Errors: the first other error of an operation.
-  absl::StatusOr<RunResult> Run(const Workload& workload, RunTimes times);
+  absl::StatusOr<RunResult> Run(const Workload& workload, const RunTimes& times);
 
   // Checks the data against all commits of this workload, including those of other generators.
   // Errors: those of Workload::Check().

@@ -9,6 +9,8 @@
 //   tolerant                     lets later runs count the operations that the system refuses
 //   run WORKLOAD WARM_UP_MS MS   answers the operations per second, their p50 and p99 in ms, and
 //                                the commits, attempts and refusals of the whole run
+//   arrive WORKLOAD [RATE MS]…   the same, but for each MS, RATE operations per second begin on
+//                                their own schedule. It replaces the clients.
 //   timeline                     answers the operations in each 10 ms of the last run
 //   commits WORKLOAD             answers the number of this generator's commits
 //   check WORKLOAD [COUNT]       fails unless the data is consistent, and has all these commits
@@ -37,8 +39,27 @@ struct GeneratorFlags {
   uint32_t rows = 0;
   uint32_t warehouses = 0;
   uint64_t seed = 1;
+  uint32_t connections = 1;
   TlsFiles tls;
 };
+
+// Parses the numbers of the command run or arrive.
+absl::StatusOr<RunTimes> ParseTimes(const std::string& command, std::istringstream& words) {
+  using std::chrono::milliseconds;
+  constexpr size_t kArrivalsMax = 500'000;  // Each one needs memory from the start.
+  RunTimes times;
+  for (int first = 0, ms = 0; words >> first >> ms && first >= 0 && ms > 0;) {
+    if (command == "run") return RunTimes{milliseconds(first), milliseconds(ms)};
+    const int64_t count = int64_t{first} * ms / 1000;
+    if (times.arrivals.size() + count > kArrivalsMax)
+      return InvalidArgument("too many arrivals; lower --seconds or --share");
+    for (int64_t i = 0; i < count; ++i)
+      times.arrivals.push_back(times.measured + (Duration(milliseconds(ms)) / count * i));
+    times.measured += milliseconds(ms);
+  }
+  if (command != "arrive" || times.arrivals.empty()) return InvalidArgument("unknown command");
+  return times;
+}
 
 absl::StatusOr<std::string> AnswerLine(const std::string& line, System& system,
                                        Generator& generator, const Workloads& workloads) {
@@ -83,15 +104,8 @@ absl::StatusOr<std::string> AnswerLine(const std::string& line, System& system,
                                           : generator.Check(workload, other_commits));
     return "done";
   }
-  int warm_up_ms = 0;
-  int measured_ms = 0;
-  if (command != "run" || !(words >> warm_up_ms >> measured_ms) || measured_ms <= 0) {
-    return InvalidArgument("unknown command");
-  }
-  TKV_ASSIGN_OR_RETURN(
-      const RunResult result,
-      generator.Run(workload, {.warm_up = std::chrono::milliseconds(warm_up_ms),
-                               .measured = std::chrono::milliseconds(measured_ms)}));
+  TKV_ASSIGN_OR_RETURN(const RunTimes times, ParseTimes(command, words));
+  TKV_ASSIGN_OR_RETURN(const RunResult result, generator.Run(workload, times));
   return Concat(result.operations_per_second, ' ', result.p50_ms, ' ', result.p99_ms, ' ',
                 result.commits, ' ', result.attempts, ' ', result.refusals);
 }
@@ -104,7 +118,7 @@ absl::StatusOr<std::unique_ptr<System>> OpenSystem(const GeneratorFlags& flags) 
   if (flags.tls != TlsFiles{}) {
     TKV_ASSIGN_OR_RETURN(options.credentials, Credentials::Load(flags.tls));
   }
-  return flags.system == "raw" ? OpenRawKeys(options) : OpenTinyKv(options);
+  return flags.system == "raw" ? OpenRawKeys(options) : OpenTinyKv(options, flags.connections);
 }
 
 absl::Status AnswerLines(const GeneratorFlags& flags) {
@@ -114,6 +128,7 @@ absl::Status AnswerLines(const GeneratorFlags& flags) {
   workloads["puts"] = RowPuts(flags.rows);
   workloads["gets"] = RowGets(flags.rows);
   workloads["scans"] = RowScans(flags.rows);
+  workloads["emptied"] = ScansPastDeletions();
   workloads["reads"] = SkewedReads(flags.rows);
   workloads["inserts"] = RowInserts();
   workloads["orders"] = Orders(flags.warehouses);
@@ -143,6 +158,8 @@ int RunAppBench(int argc, char** argv) {
   generate->add_option("--rows", flags.rows)->required()->check(CLI::Range(kScanRows, 10'000'000U));
   generate->add_option("--warehouses", flags.warehouses)->required()->check(CLI::Range(1, 1000));
   generate->add_option("--seed", flags.seed, "must differ between the generators of one system");
+  generate->add_option("--connections", flags.connections, "the clients share this many Databases")
+      ->check(CLI::Range(1, 1000));
   generate->add_option("--tls-ca", flags.tls.ca, "connect to TinyKV with TLS");
   generate->add_option("--tls-certificate", flags.tls.certificate);
   generate->add_option("--tls-key", flags.tls.key);

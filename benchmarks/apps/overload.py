@@ -1,4 +1,4 @@
-"""./tinykv bench overload: measures the rate and the latency against the number of clients."""
+"""./tinykv bench overload: measures the rate against the number of clients, and under stress."""
 
 import argparse
 import time
@@ -13,7 +13,7 @@ from tinykv.workspace import Workspace
 
 from tests.harness import checked_folder, find_programs, temporary_folder
 from ..flags import names, parse_with_shared_flags, write_json
-from . import peers
+from . import peers, stress
 from .job import ALL_PROGRAMS, GENERATOR, OURS, POSTGRES, Job, Sample
 from .rounds import default_cluster, under_load
 from .subjects import Subject
@@ -45,14 +45,20 @@ class Curve:
 
 def parse(words: Sequence[str]) -> argparse.Namespace:
     """Parses the flags."""
+    lines = ["with the best number of clients, and with 10 and 50 times as many:"]
+    lines += [f"  {key:8} {text}" for key, text in WORKLOADS.items()]
+    lines += ["in each language, on slow servers:"]
+    lines += [f"  {key:8} {text}" for key, text in stress.LOADS.items()]
     parser = Parser(
         prog="./tinykv bench overload",
-        description="Finds the best number of clients, and then tries 10 and 50 times as many.",
-        epilog="workloads:\n" + "\n".join(f"  {key:8} {text}" for key, text in WORKLOADS.items()),
+        description="Gives a cluster more work than it can do.",
+        epilog="\n".join(lines),
     )
     add = parser.add_argument
-    only = names("--only", WORKLOADS)
-    add("--only", type=only, default=list(WORKLOADS), metavar="WORKLOADS", help="see below")
+    known = [*WORKLOADS, *stress.LOADS]
+    add("--only", type=names("--only", known), default=known, metavar="WORKLOADS", help="see below")
+    languages, both = names("--languages", stress.LANGUAGES), ",".join(stress.LANGUAGES)
+    add("--languages", type=languages, default=both, metavar="NAMES", help=f"(default: {both})")
     against = names("--against", [POSTGRES])
     add("--against", type=against, metavar=POSTGRES, help="also measure PostgreSQL")
     text = f"also put the load of DIR's {GENERATOR}, with its older library, on our servers"
@@ -60,6 +66,8 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     numbers = (
         ("--seconds", 10, 1, 60, "duration of a measurement under overload"),
         ("--clients-max", 60_000, 1, 60_000, "the highest number of clients"),
+        ("--share", 20, 0, 6400, "percent of a processor for each slow server; 0 is no limit"),
+        ("--connections", 1, 1, 1000, "Databases that the clients of the slow servers share"),
     )
     return parse_with_shared_flags(parser, numbers, words)
 
@@ -77,12 +85,13 @@ def bench(workspace: Workspace, words: Sequence[str]) -> int:
     if older:
         jobs[OLDER_LIBRARY] = replace(job, generator=older)
     rows = []
-    for workload in options.only:
+    for workload in filter(WORKLOADS.__contains__, options.only):
         curves = {name: measure(workspace, name, own, workload) for name, own in jobs.items()}
         say("\n".join(["", f"{workload}: {WORKLOADS[workload]}", *plot(curves), ""]))
         rows += [row for name, curve in curves.items() for row in rows_of(workload, name, curve)]
-    write_json(options.json, rows=rows)
-    return 0
+    figures = stress.measure(workspace, job, options)
+    write_json(options.json, rows=rows + figures)
+    return int(any("error" in row for row in figures))
 
 
 def measure(workspace: Workspace, name: str, job: Job, workload: str) -> Curve:

@@ -119,6 +119,12 @@ std::unique_ptr<Workload> RowScans(uint32_t rows) {
   });
 }
 
+std::unique_ptr<Workload> ScansPastDeletions() {
+  return std::make_unique<RowWorkload>(0, [](Random&) {
+    return KeyRange{.start = Key{0x2200} << 48, .end = Key{0x2202} << 48, .limit = 10};
+  });
+}
+
 std::unique_ptr<Workload> SkewedReads(uint32_t rows) {
   constexpr double kExponent = 0.99;
   constexpr uint64_t kPrime = 2'654'435'761;  // It exceeds `rows`, so each rank gets another row.

@@ -94,7 +94,9 @@ class System {
   virtual absl::StatusOr<std::unique_ptr<Session>> Connect() = 0;
 };
 
-absl::StatusOr<std::unique_ptr<System>> OpenTinyKv(const ClientOptions& options);
+// The sessions share `connections` databases.
+absl::StatusOr<std::unique_ptr<System>> OpenTinyKv(const ClientOptions& options,
+                                                   uint32_t connections);
 absl::StatusOr<std::unique_ptr<System>> OpenRawKeys(const ClientOptions& options);
 
 // These functions take the addresses of all servers. The first one is the leader.

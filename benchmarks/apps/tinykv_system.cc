@@ -91,7 +91,8 @@ class TinyKvSession final : public Session {
 
 class TinyKvSystem final : public System {
  public:
-  explicit TinyKvSystem(std::unique_ptr<Database> database) : database_(std::move(database)) {}
+  explicit TinyKvSystem(std::vector<std::unique_ptr<Database>> databases)
+      : databases_(std::move(databases)) {}
 
   absl::Status SetSerializable(bool is_serializable) override {
     mode_.is_serializable = is_serializable;
@@ -101,20 +102,25 @@ class TinyKvSystem final : public System {
   void SetLocking(bool is_locking) override { mode_.is_locking = is_locking; }
 
   absl::StatusOr<std::unique_ptr<Session>> Connect() override {
-    return std::make_unique<TinyKvSession>(*database_, mode_);
+    return std::make_unique<TinyKvSession>(*databases_[sessions_++ % databases_.size()], mode_);
   }
 
  private:
-  const std::unique_ptr<Database> database_;
+  const std::vector<std::unique_ptr<Database>> databases_;
+  size_t sessions_ = 0;
   TransactionMode mode_;
 };
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<System>> OpenTinyKv(const ClientOptions& options) {
-  TKV_ASSIGN_OR_RETURN(auto database,
-                       Database::Open(options, {.isolation = IsolationLevel::kSnapshot}));
-  return std::make_unique<TinyKvSystem>(std::move(database));
+absl::StatusOr<std::unique_ptr<System>> OpenTinyKv(const ClientOptions& options,
+                                                   uint32_t connections) {
+  std::vector<std::unique_ptr<Database>> databases(connections);
+  for (std::unique_ptr<Database>& database : databases) {
+    TKV_ASSIGN_OR_RETURN(database,
+                         Database::Open(options, {.isolation = IsolationLevel::kSnapshot}));
+  }
+  return std::make_unique<TinyKvSystem>(std::move(databases));
 }
 
 }  // namespace tinykv::bench::apps

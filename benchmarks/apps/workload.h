@@ -51,6 +51,9 @@ std::unique_ptr<Workload> RowPuts(uint32_t rows);
 std::unique_ptr<Workload> RowGets(uint32_t rows);
 // Returns scans of the same rows. REQUIRES: rows >= kScanRows.
 std::unique_ptr<Workload> RowScans(uint32_t rows);
+// Returns scans for the first ten rows from the key 0x2200 << 48 on. The caller deletes many keys
+// with these 16 bits, and writes ten rows with 0x2201.
+std::unique_ptr<Workload> ScansPastDeletions();
 // Returns reads of single rows (95 %) and the same updates (5 %). As in workload B of YCSB, both
 // choose rows by a Zipf distribution, and the popular rows are scattered over the table.
 std::unique_ptr<Workload> SkewedReads(uint32_t rows);
