@@ -80,6 +80,7 @@ tinykv_library(stage2_raftstore
     raftstore/engines.cc
     raftstore/extras/handover.cc
     raftstore/new_peers.cc
+    raftstore/extras/overlapped_write.cc
     raftstore/peer.cc
     raftstore/peer_proposals.cc
     raftstore/peer_removal.cc

@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <latch>
 #include <memory>
 #include <thread>
 #include <utility>
@@ -234,6 +235,38 @@ TEST(InboxOnThreads, PostsThatRaceWithCloseAreHandledOrRefused) {
     poster.join();
     EXPECT_EQ(handled, taken);
   }
+}
+
+TEST(InboxOnThreads, AStandInTakesOverFromABlockedHandlerWhenATimerIsDue) {
+  const auto executor = MakeThreadExecutor({});
+  const auto stand_in = MakeThreadExecutor({});
+  Batches batches;
+  std::latch has_stood_in(1);
+  std::latch is_done(1);
+  std::shared_ptr<IntInbox> inbox;
+  const auto block = [&] {
+    inbox->Post(2);
+    inbox->PostAfter({}, 3);
+    has_stood_in.wait();
+  };
+  const auto handle = [&](const std::vector<int>& messages) {
+    batches.push_back(messages);
+    if (messages.back() == 1) {
+      inbox->Block(/*lends_at_once=*/false, block);
+      batches.emplace_back();
+    } else if (messages.back() == 3) {
+      inbox->StopStandIn();
+      inbox->Post(4);
+      has_stood_in.count_down();
+    } else {
+      is_done.count_down();
+    }
+  };
+  inbox = std::make_shared<IntInbox>(*executor, handle, stand_in.get());
+  inbox->Post(1);
+  is_done.wait();
+  inbox->Close();
+  EXPECT_EQ(batches, (Batches{{1}, {2, 3}, {}, {4}}));
 }
 
 }  // namespace

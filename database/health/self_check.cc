@@ -35,7 +35,9 @@ carepb::Health SelfCheck::Measure() const {
   constexpr std::chrono::milliseconds kUnit(1);
   carepb::Health health = HealthOfStore(parts_.store, parts_.directory);
   const Duration asked = actor_asked_at_->load();
-  const Duration actor_wait = asked == Duration(0) ? asked : parts_.clock.Now() - asked;
+  // The actor still answers during the first seconds of a write that hangs.
+  const Duration actor_wait = std::max(asked == Duration(0) ? asked : parts_.clock.Now() - asked,
+                                       parts_.store.write_wait());
   const Duration disk_wait = parts_.file.waiting_time();
   health.set_stall_ms(std::max(disk_wait, actor_wait) / kUnit);
   if (actor_wait > kProbeInterval && actor_wait > 2 * disk_wait) {

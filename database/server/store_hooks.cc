@@ -452,6 +452,7 @@ void DatabaseAdditions::ExtendStore(raftstore::Extensions& extensions, const Ser
   control::AddLearners(extensions,
                        [level = format_level] { return level() >= control::kLevelOfLearners; });
   control::AddMerges(extensions);
+  extensions.wants_stand_in = true;
   // Each start empties this folder.
   extensions.handlers[raft_cmdpb::Ingest] =
       control::IngestHandler(PosixFileSystem(), JoinPath(config.data, "snapshots"));

@@ -70,13 +70,21 @@ absl::StatusOr<raft::PeerId> ReadPeerId(lsm::DB& raft, RegionId region) {
 }
 
 absl::Status DeletePeer(lsm::DB& raft, RegionId region) {
+  const auto keys = raft.NewIterator(
+      {.lower_bound = LogKey(region, 0), .upper_bound = PeerIdKey(region) + '\0'}, kLogFamily);
+  keys->SeekToFirst();
+  if (keys->status().ok() && !keys->Valid()) return absl::OkStatus();
   lsm::WriteBatch batch;
+  AddDeletionOfPeer(region, batch);
+  // Sync now: once the kv engine has new data of the region, no crash may bring back this old log.
+  return raft.Write({.sync = true}, batch);
+}
+
+void AddDeletionOfPeer(RegionId region, lsm::WriteBatch& batch) {
   DeleteWholeLog(region, batch);
   batch.Delete(kLogFamily, RaftStateKey(region));
   batch.Delete(kLogFamily, RejoinStateKey(region));
   batch.Delete(kLogFamily, PeerIdKey(region));
-  // Sync now: once the kv engine has new data of the region, no crash may bring back this old log.
-  return raft.Write({.sync = true}, batch);
 }
 
 }  // namespace tinykv::raftstore

@@ -25,7 +25,9 @@ absl::StatusOr<LoadedPeer> LoadPeerWithoutData(Engines engines, const metapb::Re
 absl::Status WritePeerId(lsm::DB& raft, RegionId region, raft::PeerId peer);
 absl::StatusOr<raft::PeerId> ReadPeerId(lsm::DB& raft, RegionId region);
 
-// Deletes what the raft engine has of a removed peer.
+// Deletes what the raft engine has of a removed peer, and syncs it if there was anything.
 absl::Status DeletePeer(lsm::DB& raft, RegionId region);
+// Adds the same deletions to `batch`.
+void AddDeletionOfPeer(RegionId region, lsm::WriteBatch& batch);
 
 }  // namespace tinykv::raftstore

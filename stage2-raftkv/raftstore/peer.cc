@@ -71,6 +71,7 @@ Peer::Peer(const PeerServices& services, const metapb::Peer& self, LoadedPeer lo
       applied_{.index = loaded.apply_state.applied_index(), .term = loaded.applied_term},
       // Repeat the last deletion of log entries, because a crash may have interrupted it.
       delete_log_to_(loaded.apply_state.truncated_state().index()),
+      overtaking_{.stored_term = core().term()},
       log_bytes_(core().log()) {
   const StoreOptions& options = services_.options;
   if (loaded.rejoin) BeginRejoin(*loaded.rejoin);
@@ -115,6 +116,7 @@ void Peer::Step(const Incoming& incoming) {
     return;
   }
   NoteForElections(incoming);
+  NoteRepetition(incoming.message);
   if (const auto* sleep = std::get_if<raft::Sleep>(&incoming.message.body)) {
     OnSleep(incoming.from.id(), *sleep);
   }
@@ -142,7 +144,7 @@ absl::Status Peer::CheckSnapshot(const raft::Snapshot& snapshot) const {
   return HasRegion() ? CheckSuccession(region_, region) : absl::OkStatus();
 }
 
-void Peer::Tick() {
+void Peer::Tick(bool waits_for_disk) {
   ++tick_;
   NoteUse();
   compaction_proposed_ = false;  // the last proposal may be lost, so allow another
@@ -150,7 +152,7 @@ void Peer::Tick() {
   if (MaybeSleep()) return;
   if (rejoin_) {
     TickRejoin();
-  } else if (!StaysOutOfElections()) {
+  } else if (!StaysOutOfElections() && (IsLeader() || !waits_for_disk)) {
     if (tick_ == campaign_tick_ && !core().HasLeader()) node_.StartElection();
     node_.Tick();
     StepDownIfStuck();
@@ -253,7 +255,8 @@ bool Peer::HasWork() const {
   if (!proposing_.empty() || delete_log_to_ > 0) return true;
   switch (stage_) {
     case Stage::kNone:
-      return node_.HasReady() && apply_backlog_bytes_ < services_.options.apply_backlog_bytes_max;
+      return (node_.HasReady() || !overtaking_.next.messages.empty()) &&
+             apply_backlog_bytes_ < services_.options.apply_backlog_bytes_max;
     case Stage::kInstalled:
       return true;
     case Stage::kInstalling:
@@ -263,13 +266,16 @@ bool Peer::HasWork() const {
   return false;
 }
 
+void Peer::ProposeWaiting() {
+  if (proposing_.empty()) return;
+  const bool moves_boundaries = MovesBoundaries(proposing_, services_.handlers);
+  ProposeAll();
+  if (moves_boundaries) boundary_change_ = core().log().last_index();
+}
+
 bool Peer::BeginWrite(lsm::WriteBatch& batch, bool* must_sync,
                       std::vector<ApplyEntries>& committed) {
-  if (!proposing_.empty()) {
-    const bool moves_boundaries = MovesBoundaries(proposing_, services_.handlers);
-    ProposeAll();
-    if (moves_boundaries) boundary_change_ = core().log().last_index();
-  }
+  ProposeWaiting();
   if (delete_log_to_ > 0) storage_.DeleteLogTo(std::exchange(delete_log_to_, 0), batch);
   if (!HasWork()) {
     PublishView();
@@ -277,6 +283,7 @@ bool Peer::BeginWrite(lsm::WriteBatch& batch, bool* must_sync,
   }
   if (stage_ == Stage::kNone) {
     ready_ = node_.TakeReady();
+    JoinReady();
     PublishView();
     if (ready_.snapshot) {
       stage_ = Stage::kInstalling;
@@ -303,6 +310,7 @@ void Peer::EndWrite() {
   }
   reads_.Serve(applied_.index, region_);
   if (ready_.snapshot_wanted) snapshot_sender_.Provide();
+  if (ready_.hard_state) overtaking_.stored_term = ready_.hard_state->term;
   node_.Advance(ready_);
   ready_ = {};
   stage_ = Stage::kNone;

@@ -8,6 +8,7 @@
 //   2. the store gives the committed entries of all its peers to the applier, and writes the batch
 //      with one sync;
 //   3. EndWrite() sends the other messages.
+// The database also has turns during step 2 (extras/overlapped_write.h).
 //
 // Thread-safety: none.
 #pragma once
@@ -20,6 +21,7 @@
 #include "absl/container/btree_map.h"
 #include "stage2-raftkv/raft/raft_node.h"
 #include "stage2-raftkv/raftstore/compact_log.h"
+#include "stage2-raftkv/raftstore/extras/overlapped_write.h"
 #include "stage2-raftkv/raftstore/extras/rejoin.h"
 #include "stage2-raftkv/raftstore/extras/ticket_gate.h"
 #include "stage2-raftkv/raftstore/peer_services.h"
@@ -56,7 +58,10 @@ class Peer {
   const raft::EntryId& applied() const { return applied_; }
   // Returns whether the applier has entries or a snapshot of this peer that it has not applied yet.
   // They may split the region.
-  bool IsApplying() const { return !backlog_.empty() || stage_ == Stage::kInstalling; }
+  bool IsApplying() const {
+    return !backlog_.empty() || stage_ == Stage::kInstalling ||
+           applied_.index < core().log().last_included().index;
+  }
   // Returns null unless this peer is rejoining after the loss of its disk.
   const Rejoin* rejoin() const { return rejoin_ ? &*rejoin_ : nullptr; }
   // Return how many commands are not committed yet, and how many reads are not served yet.
@@ -68,7 +73,8 @@ class Peer {
   // ---- what comes in ----
 
   void Step(const Incoming& incoming);
-  void Tick();
+  // If `waits_for_disk` is set, this tick brings no election closer.
+  void Tick(bool waits_for_disk = false);
   // Handles a command of a client.
   void Accept(Command command);
   void AskToRead(Read read);
@@ -115,6 +121,14 @@ class Peer {
   // Makes a follower keep compacted entries in memory, up to LogLimits::bytes_max, or ends this.
   void KeepLog(bool keeps_log);
 
+  // ---- extras/overlapped_write.cc ----
+
+  // Takes the place of EndWrite() while the write still runs. Finishes what needs no disk.
+  void OvertakeWrite();
+  // Is like BeginWrite(), but stores nothing, so EndWrite() may follow at once. After
+  // OvertakeWrite(), a call with `write_has_ended` must come before the next BeginWrite().
+  bool BeginOvertaking(bool write_has_ended, std::vector<ApplyEntries>& committed);
+
   // ---- what goes out ----
 
   // Takes the next Ready, if there is one and the last one is finished. Adds to `batch` what this
@@ -147,6 +161,8 @@ class Peer {
   // If Raft refuses them, answers all with "server is busy", or with "not leader" if this peer does
   // not lead any more; that error names Leader(). REQUIRES: at least one command is queued.
   void ProposeAll();
+  // Calls ProposeAll() if a command is queued.
+  void ProposeWaiting();
 
   // ---- peer_sleep.cc ----
   // Checks whether the region was written or read since the last tick.
@@ -182,6 +198,13 @@ class Peer {
   // Begins to rejoin if `incoming` shows that this peer has missed an election. Returns false if
   // Raft must not get the message.
   bool CheckFirstElection(const Incoming& incoming);
+
+  // ---- extras/overlapped_write.cc ----
+  // Leaves in ready_ what needs no disk. Moves the other messages and the snapshot to `later`.
+  void SplitReady(raft::Ready& later);
+  // Adds to ready_ what has waited for the next write.
+  void JoinReady();
+  void NoteRepetition(const raft::Message& message);
 
   // ---- extras/peer_learners.cc ----
   // Tells Raft the members of `region`.
@@ -260,6 +283,7 @@ class Peer {
   enum class Stage { kNone, kInstalling, kInstalled, kWriting };
   Stage stage_ = Stage::kNone;
   raft::Ready ready_;
+  Overtaking overtaking_;
   uint64_t apply_backlog_bytes_ = 0;
   // Contains the groups of entries that the applier has not finished: the last index of each group,
   // and its size in bytes.

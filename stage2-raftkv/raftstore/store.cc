@@ -127,8 +127,8 @@ Store::Store(const StoreOptions& options, const StoreEnvironment& environment,
       batcher_(options_.waiting_bytes_max, environment.apply, [this] { Post(CommandsWait{}); }),
       started_at_(static_cast<uint64_t>(environment_.clock.UnixMillis())),
       inbox_(std::make_shared<Inbox<Message>>(
-          environment.raft,
-          [this](std::vector<Message> messages) { Handle(std::move(messages)); })),
+          environment.raft, [this](std::vector<Message> messages) { Handle(std::move(messages)); },
+          environment.stand_in)),
       builder_(std::make_shared<Inbox<Capture>>(
           environment.snapshot,
           [this](std::vector<Capture> captures) { Build(std::move(captures)); })) {
@@ -225,6 +225,11 @@ void Store::Close() {
 
 void Store::Handle(std::vector<Message> messages) {
   Touched touched;
+  if (write_) {
+    OvertakeWrite();  // This turn runs on the stand-in.
+  } else {
+    for (const RegionId region : std::exchange(overtaken_, {})) Touch(region, touched);
+  }
   for (Message& waiting : messages) {
     Message message = std::move(waiting);  // So it is freed while it is still in the cache.
     if (status().ok()) {
@@ -238,7 +243,8 @@ void Store::Handle(std::vector<Message> messages) {
   for (const auto& [region, peer] : touched) writing.push_back(peer);
   // The order must be the same in each run of a simulation.
   std::ranges::sort(writing, {}, &Peer::region_id);
-  while (!writing.empty() && status().ok()) writing = WriteReadies(writing);
+  if (write_) return Overtake(writing, /*write_has_ended=*/false);
+  while ((!writing.empty() || !ended_.empty()) && status().ok()) writing = WriteReadies(writing);
   if (life_ != nullptr && status().ok()) {
     if (absl::Status ended = life_->EndTurn(); !ended.ok()) Fail(std::move(ended));
   }
@@ -313,16 +319,18 @@ absl::Status Store::CheckDiskSpace(const Peer& peer,
 void Store::TickAll(Touched& touched) {
   disk_space_->Check(environment_.clock.Now());
   batcher_.Tick();
+  if (write_ && ++write_->ticks > options_.write_ticks_max) inbox_->StopStandIn();
   if (IsSuspended()) return inbox_->PostAfter(options_.tick_interval, Ticked{});
-  if (life_ != nullptr) life_->Tick();
-  if (merger_ != nullptr) merger_->Tick();
+  const bool waits_for_disk = write_ && write_->ticks > 1;
+  if (life_ != nullptr && !waits_for_disk) life_->Tick();
+  if (merger_ != nullptr && !waits_for_disk) merger_->Tick();
   if (extensions_.observe) {  // This includes peers that have fallen asleep since the last tick.
     for (const auto& [region, peer] : awake_) extensions_.observe(*peer);
   }
   absl::erase_if(awake_, [](const auto& entry) { return entry.second->IsAsleep(); });
   touched.insert(awake_.begin(), awake_.end());
   for (const auto& [region, peer] : awake_) {
-    peer->Tick();
+    peer->Tick(waits_for_disk);
     if (extensions_.policy) peer->MaybeAskWhetherRemoved();
   }
   if (options_.idle_regions_sleep) WatchStores(touched);
@@ -349,6 +357,9 @@ std::vector<Peer*> Store::WriteReadies(const std::vector<Peer*>& peers) {
   }
   if (!committed.empty()) applier_.Apply(std::move(committed));
   environment_.transport.Flush();  // These messages need not wait for the sync.
+  if (environment_.stand_in != nullptr && (!batch.empty() || !ended_.empty())) {
+    return WriteWithStandIn(batch, must_sync, std::move(writing));
+  }
   if (!batch.empty()) {
     const absl::Status status = environment_.engines.raft.Write({.sync = must_sync}, batch);
     if (!status.ok()) {
@@ -356,9 +367,13 @@ std::vector<Peer*> Store::WriteReadies(const std::vector<Peer*>& peers) {
       return {};
     }
   }
-  for (Peer* peer : writing) peer->EndWrite();
-  std::erase_if(writing, [](const Peer* peer) { return !peer->HasWork(); });
-  return writing;
+  return EndWrites(std::move(writing));
+}
+
+std::vector<Peer*> Store::EndWrites(std::vector<Peer*> peers) {
+  for (Peer* peer : peers) peer->EndWrite();
+  std::erase_if(peers, [](const Peer* peer) { return !peer->HasWork(); });
+  return peers;
 }
 
 void Store::Fail(absl::Status status) {

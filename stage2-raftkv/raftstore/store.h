@@ -2,7 +2,7 @@
 //
 // In each turn, the actor takes all waiting messages, passes them to the peers, and writes the
 // results of all peers in ONE batch to the raft engine, with ONE sync. So under load, each message
-// costs less.
+// costs less. In the database, further turns run during a slow sync (extras/overlapped_write.h).
 //
 //   clients, transport, timer, applier                        other stores
 //            |                                                     ^
@@ -24,9 +24,12 @@
 // Thread-safety: safe.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -67,6 +70,8 @@ struct StoreEnvironment {
   Executor& snapshot;
   DiskSpace::Options disk_space = {};
   Monitor& monitor = Monitor::None();
+  // This thread runs the actor while `raft` writes the log. If it is null, the actor waits.
+  Executor* stand_in = nullptr;
 };
 
 // Extensions contains what later stages add to a store.
@@ -90,6 +95,8 @@ struct Extensions {
   // Returns the purpose of a put (disk_space.h), and may read the kv engine for this. It is called
   // on the store's actor while a disk is full. If this is empty, all puts add data.
   std::function<Purpose(const raft_cmdpb::PutRequest&, lsm::DB&)> purpose_of = {};
+  // If this is true, the server gives the store a StoreEnvironment::stand_in.
+  bool wants_stand_in = false;
 };
 
 class Store {
@@ -121,6 +128,8 @@ class Store {
   Executor& snapshot_actor() const { return environment_.snapshot; }
   StoreId id() const { return options_.store_id; }
   uint64_t repaired_tables() const { return repairs_.repaired_tables(); }
+  // Returns for how long the write of the log has run, or 0. Without a stand-in, it is always 0.
+  Duration write_wait() const;
 
   // Returns the peer of a region, or null. REQUIRES: called on the store's actor, or while the
   // actor is idle.
@@ -204,6 +213,16 @@ class Store {
   // Writes the output of all `peers` with one batch and one sync. Returns those that have more
   // output.
   std::vector<Peer*> WriteReadies(const std::vector<Peer*>& peers);
+  std::vector<Peer*> EndWrites(std::vector<Peer*> peers);
+  // The next four methods are in extras/overlapped_write.cc. The first one ends WriteReadies().
+  std::vector<Peer*> WriteWithStandIn(lsm::WriteBatch& batch, bool must_sync,
+                                      std::vector<Peer*> peers);
+  // Prepares the peers of the running write, if there is one, for further turns.
+  void OvertakeWrite();
+  // Handles the output of `peers` that needs no further write.
+  void Overtake(const std::vector<Peer*>& peers, bool write_has_ended);
+  // Returns whether the entries in `message` may wait for the running write, and counts them.
+  bool FitsInMemory(const raft::Message& message);
   void OnIncoming(Incoming& incoming, Touched& touched);
   // Exchange heartbeats with other stores, and wake regions (store_watch.h).
   void WatchStores(Touched& touched);
@@ -244,6 +263,13 @@ class Store {
   absl::btree_map<RegionId, Peer*> awake_;
   RegionId checked_last_ = 0;  // the region that CheckSleeper() has checked last
   const uint64_t started_at_;  // in milliseconds since 1970
+
+  // Only a store with a stand-in uses these.
+  std::optional<RunningWrite> write_;
+  std::atomic<Duration> write_began_ = Duration(0);
+  bool was_write_slow_ = false;
+  std::set<RegionId> overtaken_;  // These peers may have something for the next write.
+  std::vector<Applied> ended_;    // The next write deletes the logs of these regions.
 
   std::unique_ptr<RegionLife> life_;  // null until Life() needs it, which it never does in stage 2
   std::unique_ptr<Merger> merger_;    // null in the course

@@ -50,6 +50,10 @@ struct StoreOptions {
   // If true, a member of a new cluster rejoins (rejoin.h) if it finds that the others have already
   // held an election. It cannot tell whether it is late, or has lost its disk.
   bool late_members_rejoin = false;
+  // A store with a stand-in works for so many ticks of one write of its log, and its followers
+  // accept so many bytes of entries meanwhile (extras/overlapped_write.h).
+  uint32_t write_ticks_max = 40;
+  uint64_t unwritten_bytes_max = 32 << 20;
 };
 
 }  // namespace tinykv::raftstore

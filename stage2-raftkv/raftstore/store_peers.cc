@@ -66,7 +66,7 @@ void Store::OnIncoming(Incoming& incoming, Touched& touched) {
     disk_space_->Hear(incoming.from.store_id(), incoming.lacks_disk_space);
   }
   if (incoming.running_since > 0) return OnStoreHeartbeat(incoming, touched);
-  if (!FitsOnDisk(incoming, *disk_space_)) return;
+  if (!FitsInMemory(incoming.message) || !FitsOnDisk(incoming, *disk_space_)) return;
   Peer* peer = Touch(incoming.region, touched);
   if (incoming.repair != nullptr) {
     if (peer != nullptr) OnRepair(*peer, std::move(incoming));
@@ -97,6 +97,7 @@ void Store::OnRepair(Peer& peer, Incoming incoming) {
 }
 
 void Store::OnApplied(const Applied& applied, Touched& touched) {
+  if (applied.ended && environment_.stand_in != nullptr) return ended_.push_back(applied);
   if (!applied.ended) {
     Peer* peer = Touch(applied.region, touched);
     if (peer == nullptr) return;

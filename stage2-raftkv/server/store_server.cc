@@ -55,6 +55,9 @@ constexpr Duration kPromiseMax = std::chrono::milliseconds(900);
 // A leader that commits nothing steps down after this time. Its health checks try a handover first.
 constexpr uint64_t kStuckMillisMax = 12'000;
 
+// A store falls silent if a write of its log takes longer than this, so others replace its leaders.
+constexpr uint64_t kWriteMillisMax = 4000;
+
 // If stores may join a cluster, its first region has at most this many peers.
 constexpr size_t kReplicas = 3;
 
@@ -101,6 +104,7 @@ raftstore::StoreOptions OptionsOf(const ServerConfig& config, bool has_many_regi
   options.promise_max = kPromiseMax;
   options.stuck_ticks_max = static_cast<uint32_t>(
       std::max(2 * config.raft.election_ticks, kStuckMillisMax / config.raft.tick_ms));
+  options.write_ticks_max = static_cast<uint32_t>(kWriteMillisMax / config.raft.tick_ms);
   // With cluster.bootstrap, all other members have said that the cluster is new.
   options.late_members_rejoin = config.cluster.is_new || !config.cluster.bootstrap;
   options.log.entries_max = config.raft.log_entries_max;
@@ -109,6 +113,7 @@ raftstore::StoreOptions OptionsOf(const ServerConfig& config, bool has_many_regi
   const ServerConfig::Shares& shares = config.shares;
   options.log.store_bytes_max = std::min(options.log.store_bytes_max, shares.raft_log_bytes);
   options.apply_backlog_bytes_max = std::min(options.apply_backlog_bytes_max, shares.queue_bytes);
+  options.unwritten_bytes_max = std::min(options.unwritten_bytes_max, shares.queue_bytes);
   options.waiting_bytes_max = std::min(options.waiting_bytes_max, shares.queue_bytes);
   return options;
 }
@@ -185,6 +190,8 @@ StoreServer::StoreServer(const ServerConfig& config, StoreServerOptions options)
       background_(MakeThreadExecutor(
           {.threads = static_cast<int>(config.engine.background_threads), .name = "engine"})),
       raft_actor_(MakeThreadExecutor({.threads = 1, .name = "raft"})),
+      stand_in_(options_.extensions.wants_stand_in ? MakeThreadExecutor({.name = "raft"})
+                                                   : nullptr),
       apply_actor_(MakeThreadExecutor({.threads = 1, .name = "apply"})),
       snapshot_actor_(
           MakeThreadExecutor({.threads = 1, .name = "snapshot", .has_low_priority = true})),
@@ -235,8 +242,9 @@ void StoreServer::InstallHandlers(Server& server) {
   const auto addresses = [this] { return Addresses(); };
   storage_ = std::make_unique<RaftStorage>(*store_, *kv_, SystemClock());
   if (options_.wrap_storage) wrapped_storage_ = options_.wrap_storage(*storage_);
-  off_raft_ = WithReadersOffRaft(wrapped_storage_ ? *wrapped_storage_ : *storage_, *raft_actor_,
-                                 *read_threads_);
+  MarkThreadOfRaft(*raft_actor_);
+  if (stand_in_ != nullptr) MarkThreadOfRaft(*stand_in_);
+  off_raft_ = WithReadersOffRaft(wrapped_storage_ ? *wrapped_storage_ : *storage_, *read_threads_);
   addressing_ = WithLeaderAddresses(*off_raft_, addresses);
   // Only stage 2 has fixed stores. The later stages install raw handlers of their own.
   if (options_.serves_raw_requests && options_.stores_are_fixed) {
@@ -504,7 +512,8 @@ absl::Status StoreServer::OpenStore(Monitor& monitor) {
       .disk_space = {.directory = config_.data,
                      .reserve_bytes = config_.raft.disk_reserve,
                      .free_bytes = [config = config_] { return FreeBytesOf(config); }},
-      .monitor = monitor};
+      .monitor = monitor,
+      .stand_in = stand_in_.get()};
   raftstore::Extensions extensions = options_.extensions;
   if (options_.has_transactions) extensions.purpose_of = raftstore::PurposeOfRecord;
   TKV_ASSIGN_OR_RETURN(

@@ -139,6 +139,7 @@ class StoreServer : public StageParts {
   std::unique_ptr<FileSystem> disk_;
   const std::unique_ptr<Executor> background_;
   const std::unique_ptr<Executor> raft_actor_;
+  const std::unique_ptr<Executor> stand_in_;  // for raft_actor_; it may be null
   const std::unique_ptr<Executor> apply_actor_;
   const std::unique_ptr<Executor> snapshot_actor_;
   const std::unique_ptr<Executor> bulk_;  // for the transport

@@ -59,8 +59,11 @@ class OffRaftStorage final : public Storage {
 
 }  // namespace
 
-std::unique_ptr<Storage> WithReadersOffRaft(Storage& storage, Executor& raft, Executor& readers) {
+void MarkThreadOfRaft(Executor& raft) {
   raft.Post([] { is_thread_of_raft = true; });
+}
+
+std::unique_ptr<Storage> WithReadersOffRaft(Storage& storage, Executor& readers) {
   return std::make_unique<OffRaftStorage>(storage, readers);
 }
 

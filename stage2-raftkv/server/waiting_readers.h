@@ -9,8 +9,11 @@
 
 namespace tinykv {
 
-// Returns a Storage that forwards to `storage`. A caller that would get its reader on the only
-// thread of `raft` continues on `readers` instead. All arguments must outlive the result.
-std::unique_ptr<Storage> WithReadersOffRaft(Storage& storage, Executor& raft, Executor& readers);
+// Declares that the only thread of `raft` runs a store's actor.
+void MarkThreadOfRaft(Executor& raft);
+
+// Returns a Storage that forwards to `storage`. A caller that would get its reader on a marked
+// thread continues on `readers` instead. All arguments must outlive the result.
+std::unique_ptr<Storage> WithReadersOffRaft(Storage& storage, Executor& readers);
 
 }  // namespace tinykv

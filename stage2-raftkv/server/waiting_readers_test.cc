@@ -43,7 +43,8 @@ TEST(WaitingReaders, OnlyAReadOnTheThreadOfRaftChangesItsThread) {
   const auto raft = MakeThreadExecutor({.name = "raft"});
   const auto readers = MakeThreadExecutor({.name = "reads"});
   ConfirmingStorage below(*raft);
-  const auto storage = WithReadersOffRaft(below, *raft, *readers);
+  MarkThreadOfRaft(*raft);
+  const auto storage = WithReadersOffRaft(below, *readers);
   const std::thread::id after_wait = WaitFor(InlineExecutor(), ThreadOfRead(*storage));
   EXPECT_NE(after_wait, below.opened_on);
   below.has_lease = true;

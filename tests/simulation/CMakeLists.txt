@@ -56,6 +56,7 @@ tinykv_test(simulation_test
     settings.cc
     simulation_test.cc
     slow_reports.cc
+    slow_syncs.cc
     system/call.cc
     system/disk.cc
     system/grpc_client.cc

@@ -57,7 +57,7 @@ Cluster::Cluster(const Plan& plan, Coverage& coverage)
   logging_cluster = this;
   log::SetOutput([](std::string line) { logging_cluster->OnLogLine(line); });
   DrawLimits(plan.seed, plan.network_delay + plan.sync_time);
-  if (plan.overload) KeepUsualLimits();
+  if (plan.overload || plan.has_only_slow_syncs) KeepUsualLimits();
   StartWatches();
   AddSchedulers();
   while (stores_.size() < plan.stores) AddStore();

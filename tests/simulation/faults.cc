@@ -123,7 +123,13 @@ void Faults::Inject(Feature fault, Host& victim) {
   }
   if (fault == Feature::kSlowDisk) {
     victim.disk().sync_time = milliseconds(random_.Between(100, 2000));
-    return Last(fault, &victim, [&] { victim.disk().sync_time = cluster_.plan().sync_time; });
+    return Last(fault, &victim, [&] {
+      victim.disk().sync_time = cluster_.plan().sync_time;
+      if (!cluster_.plan().Has(Feature::kPowerLoss) || !victim.is_up() || random_.OneIn(2)) return;
+      cluster_.Log(victim.name() + " loses its power during its last slow sync");
+      victim.Crash(sim::CrashKind::kPower);
+      cluster_.Boot(victim);
+    });
   }
   victim.Crash(fault == Feature::kCrash ? sim::CrashKind::kProcess : sim::CrashKind::kPower);
   Last(fault, &victim, [&] { cluster_.Boot(victim); });

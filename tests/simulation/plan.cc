@@ -210,6 +210,14 @@ Plan Plan::DrawWithGrowth(uint64_t seed) {
   return plan;
 }
 
+Plan Plan::DrawWithSlowSyncs(uint64_t seed) {
+  Plan plan = DrawWithOverload(seed);
+  plan.schedulers = 1;
+  plan.overload.reset();
+  plan.has_only_slow_syncs = true;
+  return plan;
+}
+
 const char* NameOf(Overload::Work work) {
   constexpr std::array<const char*, Overload::kWorks> kNames = {"small transactions",
                                                                 "large transactions",

@@ -56,6 +56,7 @@ struct Plan {
   static Plan DrawWithMistakes(uint64_t seed);
   static Plan DrawWithOverload(uint64_t seed);
   static Plan DrawWithGrowth(uint64_t seed);
+  static Plan DrawWithSlowSyncs(uint64_t seed);
   // Returns a plan that consists of one episode with this fault.
   static Plan DrawWithOnly(LastingFault fault, uint64_t seed);
 
@@ -69,6 +70,7 @@ struct Plan {
   Duration busy_time = {};                        // Clients and faults begin for this long.
   std::vector<LastingFault> lasting_faults = {};  // one for each episode
   bool has_only_episodes = false;
+  bool has_only_slow_syncs = false;
   std::vector<Mistake> mistakes = {};     // If there are any, the run consists of them.
   std::optional<Overload> overload = {};  // If there is one, the run consists of it.
 

@@ -18,6 +18,7 @@
 #include "tests/simulation/pauses.h"
 #include "tests/simulation/rolling_change.h"
 #include "tests/simulation/slow_reports.h"
+#include "tests/simulation/slow_syncs.h"
 
 namespace tinykv::simulation {
 namespace {
@@ -31,6 +32,7 @@ class Run {
     Insist(cluster_, "start the cluster", [this] { return CheckCopies(cluster_); });
     Insist(cluster_, "get ready", [this] { return CheckReady(cluster_.servers()); });
     if (plan_.overload) return PlayOverload(cluster_);
+    if (plan_.has_only_slow_syncs) return PlaySlowSyncs(cluster_);
     if (plan_.has_only_episodes) return PlayEpisodes(cluster_);
     // This kind of backup needs a cluster with one region.
     Reach("copy the first region", [this] { return RunCtl(cluster_, "backup first"); });

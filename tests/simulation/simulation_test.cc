@@ -252,6 +252,8 @@ TEST(Simulation, TheServersMayBeFarApart) {
   ExpectToPass(plan);
 }
 
+TEST(Simulation, SlowSyncsDelayOnlyWritesAndLoseNone) { RunSeeds(Plan::DrawWithSlowSyncs, 2); }
+
 TEST(Mistakes, EachOneLosesOnlyWhatARecoveryLists) {
   Plan plan = Plan::DrawWithMistakes(1);
   plan.stores = 3;

@@ -292,7 +292,10 @@ class StoreMerger final : public raftstore::Merger {
     for (const metapb::Region* old : {&plan.left(), &plan.right()}) {
       services_.stop(old->id());
       services_.map.Remove(old->id());
-      TKV_RETURN_IF_ERROR(raftstore::DeletePeer(services_.engines.raft, old->id()));
+      // This needs no sync: the region never gets data again, and a restart deletes its log.
+      lsm::WriteBatch batch;
+      raftstore::AddDeletionOfPeer(old->id(), batch);
+      TKV_RETURN_IF_ERROR(services_.engines.raft.Write({.sync = false}, batch));
       TKV_RETURN_IF_ERROR(life_.Load(TombstoneOf(*old, plan)));
     }
     TKV_RETURN_IF_ERROR(services_.start(plan.merged(), merge.campaigns).status());

@@ -64,6 +64,7 @@ void ShrinkOptions(raftstore::StoreOptions& options) {
   shrink("bytes of an append", options.raft.flow.message_bytes_max, 256);
   shrink("committed bytes of a Ready", options.raft.apply_bytes_max, 256);
   shrink("bytes that wait for the applier", options.apply_backlog_bytes_max, 1 << 10);
+  shrink("bytes that wait for a write", options.unwritten_bytes_max, 16 << 10);
   shrink("bytes of a log", options.log.bytes_max, 64 << 10);
   shrink("ticks until a region is idle", options.idle_ticks, 10);
 }
@@ -101,7 +102,8 @@ absl::StatusOr<std::unique_ptr<raftstore::Store>> RunningStores::Open(
       .apply = environment.apply,
       .snapshot = environment.snapshot,
       .disk_space = environment.disk_space,
-      .monitor = environment.monitor};
+      .monitor = environment.monitor,
+      .stand_in = environment.stand_in};
   ShrinkOptions(options);
   auto store = raftstore::Store::Open(options, watched, std::move(extensions));
   if (store.ok()) running.store = store->get();
