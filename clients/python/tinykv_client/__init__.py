@@ -18,7 +18,7 @@ from ._asyncio_api import (
     AsyncSnapshot,
     AsyncTransaction,
 )
-from ._blocking_api import ChangeStream, Database, Lease, RawKeys, Snapshot, Transaction
+from ._blocking_api import ChangeStream, Database, Lease, RawKeys, Snapshot, Transaction, time_limit
 from ._changes import Commit
 from ._channels import Tls
 from ._errors import (
@@ -79,6 +79,7 @@ __all__ = [
     "UnfinishedWorkWarning",
     "pack",
     "pack_prefix",
+    "time_limit",
     "unpack",
 ]
 

@@ -22,6 +22,8 @@ from ._workers import Workers
 _BATCHED_BYTES_MAX = 16 << 10
 _BATCH_BYTES_MAX = 256 << 10
 _BATCH_CALLS_MAX = 512
+# Unlike a single call, a batch needs a thread. These suffice for all calls that the Gate admits.
+_BATCH_THREADS_MAX = 512
 
 _CODES = {code.value[0]: code for code in Code}
 
@@ -157,7 +159,8 @@ class AsyncioRuntime:
             send = self._send_for_timestamps
         else:
             send = self._send_batch if len(calls) > 1 else self._send_one
-        if self._senders.submit(partial(self._run, send, target, calls)):
+        spare_threads = _BATCH_THREADS_MAX if len(calls) > 1 else 0
+        if self._senders.submit(partial(self._run, send, target, calls), spare_threads):
             return
         # All threads wait, probably for a server that hangs. The other servers must not suffer.
         for call in calls:

@@ -71,7 +71,7 @@ async def send_all(router: Router, job: Job, batches: Sequence[Keys], send: Send
                 batch = waiting.popleft()
             except IndexError:
                 return
-            own = Job(job.runtime, job.timeout)
+            own = job.part()
             try:
                 await _send_one(router, own, batch, send)
             except Exception as error:

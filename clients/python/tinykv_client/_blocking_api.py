@@ -3,6 +3,7 @@
 import inspect
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import AbstractContextManager
 from datetime import datetime
 from typing import Concatenate
 
@@ -17,8 +18,10 @@ from ._cluster import (
     Connection,
     Isolation,
     Options,
+    checked_seconds,
 )
 from ._functions import FunctionCall, check_function
+from ._job import limited_to
 from ._keys import Data, KeyDict, Pair, Range
 from ._leases import DEFAULT_LEASE_TTL, Candidate
 from ._raw import Raw, RawCursor, Swap
@@ -28,6 +31,15 @@ from ._retries import Retries, conflict_behind
 from ._runner import Body, Runner, poll
 from ._runtime import finish
 from ._transaction import DEFAULT_LOCK_WAIT, Txn
+
+
+def time_limit(seconds: float) -> AbstractContextManager[None]:
+    """Makes all calls inside a with statement give up after `seconds`, with all their retries.
+
+    It applies to this thread or task, and to the tasks that it starts. It interrupts no code of
+    yours. A commit may take half a second more to learn its outcome.
+    """
+    return limited_to(checked_seconds("seconds", seconds, 0))
 
 
 def expected[T](kind: type[T], argument: T) -> T:
@@ -229,7 +241,7 @@ class Transaction(Snapshot, BufferedWrites):
         """Writes everything atomically. Returns the commit timestamp, or the snapshot's if there
         are no writes.
 
-        If an answer is lost, it tries for one more timeout to learn the outcome, and then raises
+        If an answer is lost, and the outcome cannot be learned within the timeout, it raises
         OutcomeUnknownError. A commit that is interrupted or cancelled may also have succeeded.
         """
         return finish(self._txn.commit())

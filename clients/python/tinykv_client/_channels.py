@@ -13,7 +13,7 @@ from typing import Any
 
 import grpc
 
-from ._errors import AccessDeniedError, ClosedError, Error, Refusal, RefusedError, UnavailableError
+from ._errors import AccessDeniedError, ClosedError, Error, Refusal, RefusedError
 from ._forks import begin_call, end_call
 from ._gevent import adapt_to_gevent
 from ._interrupts import finish_with_statements
@@ -79,7 +79,9 @@ class Failure(Exception):
     def __init__(self, address: str, code: grpc.StatusCode, text: str) -> None:
         super().__init__(address, code, text)
         self.code = code
-        self.message = f"{address}: {text or code.name}"
+        self.address = address
+        self.text = "no answer in time" if code == Code.DEADLINE_EXCEEDED else text or code.name
+        self.message = f"{address}: {self.text}"
         self.is_not_connected = code == Code.UNAVAILABLE and text.startswith(_NOT_CONNECTED)
         self.is_final = code in _REFUSED or (code == Code.RESOURCE_EXHAUSTED and _TOO_LARGE in text)
 
@@ -92,8 +94,7 @@ class Failure(Exception):
         return self.code in _DENIED
 
     def as_error(self) -> Error:
-        if not self.is_final:
-            return UnavailableError(self.message)
+        """REQUIRES: the failure is final."""
         kind = AccessDeniedError if self.is_denial else RefusedError
         return kind(self.message, code=_REFUSED.get(self.code, Refusal.BAD_REQUEST))
 

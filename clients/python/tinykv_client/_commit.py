@@ -17,7 +17,14 @@ from functools import partial
 from . import _messages as pb
 from ._batches import Keys, call_for, send_all, split
 from ._cluster import Cluster
-from ._errors import WITHOUT_EFFECT, ConflictError, Error, OutcomeUnknownError, Refusal
+from ._errors import (
+    WITHOUT_EFFECT,
+    ConflictError,
+    Error,
+    OutcomeUnknownError,
+    Refusal,
+    UnavailableError,
+)
 from ._heartbeats import Lifetime
 from ._job import Job
 from ._keys import Range
@@ -71,6 +78,8 @@ class Committer:
         self._batches = await split(cluster.router, job, writes.keys, writes.values)
         read_bytes = sum(_BYTES_PER_RANGE + len(one.start) + len(one.end) for one in writes.reads)
         self._is_at_once = len(self._batches) == 1 and read_bytes <= _READ_BYTES_OF_PREWRITE_MAX
+        if self._is_at_once:
+            job.keep_time_to_conclude()
         try:
             await send_all(cluster.router, job, self._batches, self._prewrite)
             if self._committed_at:
@@ -162,11 +171,11 @@ class Committer:
         """Returns the commit timestamp after a failure of phase 1, or 0 if there will be none."""
         if self._committed_at or not self._is_at_once or pb.KV_PREWRITE not in job.unanswered:
             return self._committed_at
-        job.renew()
+        job.conclude()
         try:
             return await self._decide(job)
         except Error as error:
-            raise self._unknown(reason) from error
+            raise self._unknown(error if type(reason) is UnavailableError else reason) from error
 
     async def _decide(self, job: Job) -> int:
         """Rolls the primary key back unless it is committed. Returns its commit timestamp, or 0.
@@ -182,6 +191,7 @@ class Committer:
         return status.commit_version
 
     async def _commit_primary(self, job: Job, timestamp: int) -> int:
+        job.conclude()
         while True:
             try:
                 response, keys = await self._send_commit(job, timestamp)

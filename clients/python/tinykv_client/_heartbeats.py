@@ -35,6 +35,7 @@ class Lifetime:
         self.first_prewrite: Job | None = None  # The job that is to lock the primary key.
         self.last_beat = time.monotonic()
         self.open_beats: list[None] = []  # Unlike a number, a list can be changed atomically.
+        self.has_warned = False
         self._began = began
         self._ttl = ttl
 
@@ -51,6 +52,12 @@ class Lifetime:
     def ttl_ms(self) -> int:
         """The time to live of a lock that is taken now. It counts from the start timestamp."""
         return int((time.monotonic() - self._began + self._ttl) * 1000)
+
+    def warn(self, reason: object) -> None:
+        """Logs the first failure of a heartbeat."""
+        has_warned, self.has_warned = self.has_warned, True
+        if not has_warned:
+            LOG.warning("transaction %d may lose its locks: %s", self.start, reason)
 
 
 class Heartbeats:
@@ -116,7 +123,7 @@ class Heartbeats:
                 lifetime.open_beats.append(None)
                 if not self._senders.submit(partial(self._beat, lifetime)):
                     lifetime.open_beats.pop()
-                    LOG.warning("transactions may lose their locks: too many heartbeats wait")
+                    lifetime.warn("too many heartbeats wait")
                     break
         return bool(lifetimes)
 
@@ -133,6 +140,6 @@ class Heartbeats:
                 finish(call_for(self._router, job, pb.KV_TXN_HEART_BEAT, request, [key], ttl))
         except Error as error:
             if self.has(lifetime.start) and not self._closed.is_set():
-                LOG.warning("transaction %d may lose its locks: %s", lifetime.start, error)
+                lifetime.warn(error)
         finally:
             lifetime.open_beats.pop()

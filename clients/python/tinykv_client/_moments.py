@@ -27,7 +27,7 @@ async def timestamp_at(cluster: Cluster, runtime: Runtime, at: Moment | None) ->
     if isinstance(at, bool) or not isinstance(at, Moment | None):
         raise TypeError(f"expected a timestamp, a datetime or a timedelta, not {at!r}")
     job = cluster.job(runtime)
-    now = await cluster.scheduler.timestamp(job)
+    now = await cluster.router.first_timestamp(job)
     if at is None:
         return now
     date = time.time()

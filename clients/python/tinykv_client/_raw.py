@@ -125,7 +125,8 @@ class Raw:
             modes = (pb.RAW_MODE_RAW_PLAIN_BOUNDS, pb.RAW_MODE_RAW_ENCODED_BOUNDS)
             request.context.raw_mode = modes[is_encoded]
             bound = encode(key) if is_encoded else key
-            response, route = await self._cluster.router.call(job, method, request, bound)
+            router = self._cluster.router
+            response, route = await router.call(job, method, request, bound, is_lone=True)
             if not response.error:
                 return response, route
             if is_encoded or response.refusal != pb.REFUSAL_ENCODED_BOUNDS:

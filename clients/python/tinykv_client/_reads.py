@@ -13,7 +13,6 @@ from ._errors import Refusal, RefusedError
 from ._job import Job
 from ._keys import Data, KeyDict, Pair, Range, as_key, decode, encode, just_before
 from ._locks import locks_in
-from ._moments import timestamp_at
 from ._runtime import Runtime
 from ._writes import WritesView
 
@@ -54,14 +53,18 @@ async def get_newest(cluster: Cluster, runtime: Runtime, key: Data) -> bytes | N
     """Returns what a new snapshot has at a key, but usually needs no timestamp."""
     key = as_key(key)
     note_reads(ATTEMPTS.get(), [Range.of_key(key)])
+    job, router = cluster.job(runtime), cluster.router
     # A program that only reads must also learn of new schedulers, and notice another cluster.
     if cluster.scheduler.is_checked:
-        job, request = cluster.job(runtime), pb.GetRequest(key=key, version=_NEWEST)
-        response, _ = await cluster.router.call(job, pb.KV_GET, request, encode(key))
+        request = pb.GetRequest(key=key, version=_NEWEST)
+        response, _ = await router.call(job, pb.KV_GET, request, encode(key), is_lone=True)
         if not response.HasField("error"):
             return None if response.not_found else response.value
-    # Only a real timestamp can tell whether a lock has expired, or make its owner commit later.
-    return await Reader(cluster, runtime, await timestamp_at(cluster, runtime, None)).get(key)
+        # Only a real timestamp can tell whether a lock has expired, or make its owner commit later.
+        timestamp = await cluster.scheduler.timestamp(job)
+    else:
+        timestamp = await router.first_timestamp(job)
+    return await Reader(cluster, runtime, timestamp).read_key(job, key)
 
 
 class Reader:
@@ -73,9 +76,13 @@ class Reader:
         self.timestamp = timestamp
         self._passed: set[int] = set()  # These transactions can only commit after `timestamp`.
 
+    def job(self) -> Job:
+        return self.cluster.job(self.runtime)
+
     async def get(self, key: Data) -> bytes | None:
-        key = as_key(key)
-        job = self.cluster.job(self.runtime)
+        return await self.read_key(self.job(), as_key(key))
+
+    async def read_key(self, job: Job, key: bytes) -> bytes | None:
         request = pb.GetRequest(key=key, version=self.timestamp)
         while True:
             self.name_passed_locks(request.context)
@@ -101,7 +108,7 @@ class Reader:
                 await read(job, batch[len(batch) // 2 :])
 
         if wanted:
-            job, router = self.cluster.job(self.runtime), self.cluster.router
+            job, router = self.job(), self.cluster.router
             await send_all(router, job, await split(router, job, sorted(wanted)), read)
         return {key: found[key] for key in wanted if key in found}
 
@@ -121,7 +128,7 @@ class Reader:
         return count
 
     async def keep(self) -> None:
-        oldest = await self.cluster.scheduler.keep(self.cluster.job(self.runtime), self.timestamp)
+        oldest = await self.cluster.scheduler.keep(self.job(), self.timestamp)
         if oldest > self.timestamp:
             text = f"the data of timestamp {self.timestamp} may already be deleted"
             raise RefusedError(text, code=Refusal.WRONG_STATE)
@@ -229,7 +236,7 @@ class Cursor:
     async def _read(self, rest: Range) -> tuple[list[Pair], bytes]:
         """Returns pairs of one region, and the key at which the scan continues, if any."""
         reader, sizes = self._reader, self._sizes
-        job = reader.cluster.job(reader.runtime)
+        job = reader.job()
         written = self._writes.count_in(rest) if self._writes else 0
         request = pb.ScanRequest(
             start_key=rest.start,

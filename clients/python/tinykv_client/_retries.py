@@ -54,7 +54,8 @@ class Retries:
 
     async def begin(self, cluster: Cluster, runtime: Runtime, isolation: Isolation | None) -> Txn:
         """Begins the next attempt."""
-        txn = await Txn.begin(cluster, runtime, isolation, self._needed_reservation())
+        reservation = self._needed_reservation()
+        txn = await Txn.begin(cluster, runtime, isolation, reservation, self._conflicts > 0)
         txn.is_repeatable = True
         return txn
 
@@ -81,7 +82,7 @@ class Retries:
 
     async def wait_after(self, conflict: ConflictError, txn: Txn) -> None:
         """Waits until the next attempt may begin. Raises `conflict` if the time is over."""
-        job = self._job = self._job or Job(txn.runtime, txn.cluster.options.timeout)
+        job = self._job = self._job or txn.job()
         self._conflicts += 1
         commit_seconds = time.monotonic() - txn.commit_began if txn.commit_began else 0
         if reservation := self._needed_reservation():
@@ -113,7 +114,7 @@ class Retries:
             reads = txn.reads[:_KEYS_OF_TURN_MAX]
             read = {one.start for one in reads if one.end == one.start + b"\0"}
             self._turn = Turn(txn.cluster.turns, keys, read)
-            await self._turn.wait(job.runtime, job.timeout - job.elapsed)
+            await self._turn.wait(job.runtime, job.remaining)
         elif crowded > 2 * _PAUSE_SECONDS_MAX:
             await job.spread(crowded, share=0.5)
         await job.pause(conflict, is_hasty=True, seconds_max=_PAUSE_SECONDS_MAX)

@@ -1,6 +1,7 @@
 """Sends a request to the leader of its region, and repeats it until it is answered."""
 
 import itertools
+import time
 from collections.abc import Callable, Sequence
 from functools import lru_cache, partial
 from typing import Any
@@ -8,6 +9,7 @@ from typing import Any
 from . import _messages as pb
 from ._channels import Channels, Failure, is_address
 from ._errors import UnavailableError
+from ._gate import Gate
 from ._job import Job
 from ._protobuf import Message, Method
 from ._regions import Peer, Regions, Route
@@ -15,6 +17,8 @@ from ._scheduler import Scheduler
 from ._tickets import Tickets
 
 _REGIONS_PER_LOOKUP = 64
+# A request for a lock that was wanted for this long waits for another transaction.
+_LOCK_WAIT_SECONDS = 0.25
 _RAW_WRITES = (pb.RAW_PUT, pb.RAW_PUT_WITH_TTL, pb.RAW_DELETE, pb.RAW_COMPARE_AND_SWAP)
 _BEFORE_WRITE = (pb.REFUSAL_BAD_REQUEST, pb.REFUSAL_WRONG_STATE, pb.REFUSAL_ENCODED_BOUNDS)
 _NO_STORE = "there is no store yet; start one with the scheduler's address in --cluster.scheduler"
@@ -38,11 +42,20 @@ class Router:
         self._channels = channels
         self._seeds = seeds
         self._scheduler = scheduler
+        self._gate = Gate()
         self._regions = Regions()
         self._tickets = Tickets()
         self._addresses: dict[int, str] = {}  # of the stores, by their ids
         self._unreachable: set[int] = set()  # These stores have not answered since they failed.
         self._turns = itertools.count()
+
+    async def first_timestamp(self, job: Job) -> int:
+        """Returns the timestamp with which new work begins, after its wait at the gate."""
+        try:
+            await self._gate.wait(job)
+            return await self._scheduler.timestamp(job)
+        finally:
+            self._gate.leave(job)
 
     async def call[Request: Message, Response: Message](
         self,
@@ -52,14 +65,35 @@ class Router:
         bound: bytes,
         last_bound: bytes = b"",
         update: Callable[[], Request] | None = None,
+        is_lone: bool = False,
     ) -> tuple[Response, Route]:
         """Returns a response without a region error, and the region that has sent it.
 
         Raises SeveralRegions if `last_bound` lies beyond the region of `bound`. Each attempt
-        overwrites the fields that are set in the result of `update`.
+        overwrites the fields that are set in the result of `update`. A lone request belongs to no
+        transaction or snapshot, so it waits at the gate.
         """
-        body = request.SerializeToString()
+        try:
+            if is_lone:
+                await self._gate.wait(job)
+            elif method is not pb.KV_LOCK or time.monotonic() - job.created < _LOCK_WAIT_SECONDS:
+                self._gate.enter(job)
+            body = request.SerializeToString()
+            return await self._call(job, method, body, bound, last_bound, update)
+        finally:
+            self._gate.leave(job)
+
+    async def _call[Request: Message, Response: Message](
+        self,
+        job: Job,
+        method: Method[Request, Response],
+        body: bytes,
+        bound: bytes,
+        last_bound: bytes,
+        update: Callable[[], Request] | None,
+    ) -> tuple[Response, Route]:
         while True:
+            job.check_limit()
             route = self._regions.find(bound)
             if route is None or route.is_doubted:
                 route = await self.locate(job, bound)
@@ -80,17 +114,20 @@ class Router:
                     job.unanswered.add(method)
                 if not failure.is_final:
                     self._learn_from_failure(failure, route, peer)
-                await job.pause_after(failure)
+                # The requests for a failed region must not stop the work in the others.
+                self._gate.leave(job)
+                await job.pause_after("store", failure)
                 continue
             self._unreachable.discard(peer.store_id)
             if not response.HasField("region_error"):
                 route.failures, job.backoff_seconds = 0, 0
+                job.errors.clear()
                 return response, route
             error: pb.RegionError = response.region_error
             if backoff_ms := error.server_is_busy.backoff_ms:
                 # The store works, so it is useless to look for another leader.
-                busy = UnavailableError(f"{address}: {error.message}")
-                await job.back_off(busy, backoff_ms / 1000)
+                self._gate.note_refusal(job, backoff_ms / 1000)
+                await job.back_off(job.note("store", address, error.message), backoff_ms / 1000)
                 continue
             if error.HasField("stale_command"):
                 job.unanswered.add(method)  # The next leader may still apply the command.
@@ -100,7 +137,9 @@ class Router:
                 self._channels.doubt(address)
             is_hasty = self._learn_from(error, route, peer)
             reason = error.message or error.server_is_busy.reason or "the region has changed"
-            await job.pause(UnavailableError(f"{address}: {reason}"), is_hasty=is_hasty)
+            if not is_hasty:
+                self._gate.leave(job)
+            await job.pause(job.note("store", address, reason), is_hasty=is_hasty)
 
     async def locate(self, job: Job, bound: bytes) -> Route:
         """Returns the route of a bound, from the cache if possible."""
@@ -110,6 +149,7 @@ class Router:
                 failure = None
             except Failure as caught:
                 failure = caught
+                job.note(self._scheduler.role_of(caught.address), caught.address, caught.text)
             if (route := self._regions.find(bound)) is not None:
                 route.failures = 0  # Without news, the old peers are the best guess.
                 break
@@ -204,7 +244,9 @@ class Router:
         address = addresses[next(self._turns) % len(addresses)]
         try:
             answer = await job.runtime.call(address, pb.STORE_STATUS, b"", job.attempt_timeout)
-        except Failure:
+        except Failure as failure:
+            if self._addresses:
+                job.note("store", address, failure.text)
             return False  # The caller reports the problem of the scheduler.
         status = pb.StoreStatusResponse.FromString(answer)
         if status.cluster_id >> 63 and not status.has_transactions:

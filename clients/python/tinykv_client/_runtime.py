@@ -6,9 +6,11 @@ event loop.
 """
 
 import contextlib
+import contextvars
 import queue
 import time
 from collections.abc import Callable, Coroutine
+from functools import partial
 from typing import Any, Protocol
 
 from . import _messages as pb
@@ -108,7 +110,8 @@ class BlockingRuntime:
             finally:
                 ended.put(None)
 
-        started = sum(self._helpers.submit(help_out) for _ in range(count - 1))
+        tasks = (partial(contextvars.copy_context().run, help_out) for _ in range(count - 1))
+        started = sum(map(self._helpers.submit, tasks))
         await work()
         for _ in range(started):
             ended.get()

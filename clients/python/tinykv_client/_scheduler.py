@@ -34,6 +34,7 @@ class Scheduler:
         self._seeds = seeds
         self._channels = channels
         self._members: Sequence[str] = seeds
+        self._schedulers: Sequence[str] = ()  # Unlike the seeds, these are certainly no stores.
         self._turns = itertools.count()
         self._leader: str | None = None
         self._suspect: str | None = None  # This member has failed last.
@@ -65,6 +66,7 @@ class Scheduler:
     async def timestamp(self, job: Job) -> int:
         """Returns a timestamp that is higher than all that existed before this call."""
         while True:
+            job.check_limit()
             leader = self._leader
             try:
                 if leader is None or time.monotonic() - self._asked_at > _MEMBERS_SECONDS_MAX:
@@ -117,7 +119,10 @@ class Scheduler:
             # The leader's address may now belong to another cluster. The search for it tells.
             job.was_refused_by_scheduler = True
             return
-        await job.pause_after(failure)
+        await job.pause_after(self.role_of(failure.address), failure)
+
+    def role_of(self, address: str) -> str:
+        return "scheduler" if address in self._schedulers else ""
 
     def _forget(self, leader: str | None) -> None:
         if leader is not None and leader == self._leader:
@@ -162,6 +167,7 @@ class Scheduler:
             raise Failure(address, code, f"this is cluster {cluster_id}, not {self.known_id}")
         self._foreign.clear()
         if members := list(filter(None, map(_address_of, answer.members))):
+            self._schedulers = members
             self._members = list(dict.fromkeys([*members, *self._seeds]))
         if (leader := _address_of(answer.leader)) != self._leader:
             self._channels.doubt_quiet_names()

@@ -22,7 +22,7 @@ from ._errors import (
     UnavailableError,
 )
 from ._heartbeats import Lifetime
-from ._job import ATTEMPT_SECONDS, Job
+from ._job import ATTEMPT_SECONDS, WAIT_SHARE, Job, end_of_limits
 from ._keys import Data, KeyDict, Pair, Range, as_bytes, as_key, quote
 from ._locks import lock_timeout, locks_in
 from ._reads import Cursor, Pages, PageSizes, Reader, checked_keys
@@ -60,6 +60,7 @@ class Txn(Reader):
         self.unawaited: list[str] = []  # These calls of asyncio have not begun.
         self.numbers = count()  # They make the ids of its jobs unique.
         self.began = began
+        self.waited = 0.0  # from the call until the start timestamp
         self.commit_began: float | None = None
         self.nested_in = ATTEMPTS.get()  # The functions of these attempts have begun it.
         self.attempt: Attempt | None = None  # run() has begun it for this one.
@@ -80,16 +81,28 @@ class Txn(Reader):
         runtime: Runtime,
         isolation: Isolation | None,
         reservation: Reservation | None = None,
+        is_retry: bool = False,
     ) -> Txn:
+        """A retry does not wait at the gate, because other transactions may be waiting for it."""
         level = cluster.options.isolation if isolation is None else checked_isolation(isolation)
-        began = time.monotonic()
-        if reservation is None:
-            start = await cluster.scheduler.timestamp(cluster.job(runtime))
-        else:
+        job = cluster.job(runtime)
+        if reservation is not None:
             start = await reservation.renew(runtime)
-        txn = Txn(cluster, runtime, start, began, level)
+        elif is_retry:
+            start = await cluster.scheduler.timestamp(job)
+        else:
+            start = await cluster.router.first_timestamp(job)
+        txn = Txn(cluster, runtime, start, job.began, level)
         txn._has_reservation = reservation is not None
+        txn.waited = min(time.monotonic() - job.created, WAIT_SHARE * job.timeout)
         return txn
+
+    def job(self) -> Job:
+        """The timeout counts from the call that has begun this transaction, until it is old."""
+        job = super().job()
+        if job.began - self.began < job.timeout:
+            job.backdate(self.waited)
+        return job
 
     @property
     def is_serializable(self) -> bool:
@@ -238,7 +251,7 @@ class Txn(Reader):
     async def commit(self) -> int:
         try:
             self.check_open()
-            job = self.cluster.job(self.runtime)
+            job = self.job()
         finally:
             self.has_ended = True
         if self.attempt is not None:  # The function may commit before it returns.
@@ -344,7 +357,7 @@ class Txn(Reader):
         written = {key for key in keys if key in self._values or key in self._locked}
         self._locked.update(keys)
         await self._wait_in_lane(keys, wait)
-        job, at = self.cluster.job(self.runtime), 0
+        job, at = self.job(), 0
         while ahead := keys[at : at + _KEYS_PER_LOCK_REQUEST_MAX]:
             batch = (await split(self.cluster.router, job, ahead))[0]
             self.check_open()  # Another task may have rolled back.
@@ -375,7 +388,7 @@ class Txn(Reader):
             number = next(self.cluster.lane_numbers) % _LANES
             name = b"%d %d" % (number, hash(tuple(keys)))
             self._lane = Turn(self.cluster.lanes, {name})
-            await self._lane.wait(self.runtime, seconds)
+            await self._lane.wait(self.runtime, min(seconds, end_of_limits() - time.monotonic()))
 
     def _leave_lane(self) -> None:
         if self._lane is not None:

@@ -8,6 +8,7 @@ import logging
 import queue
 import threading
 from collections.abc import Callable
+from contextvars import Context
 
 LOG = logging.getLogger("tinykv_client")
 
@@ -27,12 +28,15 @@ class Workers:
         self._threads = 0
         self._tasks = 0  # Counts those that wait and those that run.
 
-    def submit(self, task: Callable[[], None]) -> bool:
-        """Returns False if the task will not run, because there are too many."""
+    def submit(self, task: Callable[[], None], spare_threads: int = 0) -> bool:
+        """Returns False if the task will not run, because there are too many.
+
+        This task may exceed the limit of the pool by `spare_threads`.
+        """
         with self._lock:
-            if self._tasks >= self._tasks_max:
+            if self._tasks >= self._tasks_max + spare_threads:
                 return False
-            if self._tasks >= self._threads and self._threads < self._threads_max:
+            if self._tasks >= self._threads and self._threads < self._threads_max + spare_threads:
                 if not self._start_thread():
                     return False
                 self._threads += 1
@@ -50,7 +54,9 @@ class Workers:
 
     def _start_thread(self) -> bool:
         """Returns False if the interpreter is ending, or the system has no threads."""
-        thread = threading.Thread(target=self._work, name=self._name, daemon=True)
+        thread = threading.Thread(
+            target=self._work, name=self._name, daemon=True, context=Context()
+        )
         try:
             thread.start()
         except (RuntimeError, KeyError) as error:
