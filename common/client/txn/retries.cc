@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "common/client/txn/transaction.h"
 #include "common/client/txn/txn_status.h"
 #include "common/env/coroutine.h"
 
@@ -22,6 +23,7 @@ constexpr Duration kPauseMax = std::chrono::milliseconds(10);
 constexpr Duration kCrowdedPauseMax = std::chrono::seconds(3);
 // A turn needs a queue for each key, so a larger transaction takes one only after a conflict.
 constexpr size_t kEarlyTurnKeysMax = 256;
+constexpr size_t kReadKeysOfTurnMax = 256;
 // A commit that needs several times this long to find its conflict has waited in a queue. If it
 // keeps failing, a crowd has filled the store, which is of no use until most of them stay away.
 constexpr Duration kUsualCommitTime = std::chrono::milliseconds(25);
@@ -70,29 +72,33 @@ asio::awaitable<bool> Retries::Wait(absl::Status conflict) {
       co_await SleepFor(services_.executor, std::min(*pause, kPauseMax));
     }
   } else {
-    co_await TakeTurn();
+    co_await TakeTurn(read_);
   }
   co_return schedule_.Remaining(services_.clock.Now()) > Duration::zero();
 }
 
-absl::Status Retries::CheckTurn(const WriteBuffer& writes) {
+absl::Status Retries::CheckTurn(const Transaction& txn) {
+  const WriteBuffer& writes = *txn.writes();
+  has_begun_with_turn_ = turn_.has_value();
   keys_.clear();
+  read_.clear();
   for (const auto& [key, write] : writes) keys_.push_back(key);
   if (turn_ || reservation() != nullptr || is_limited()) return absl::OkStatus();
   const std::optional<std::string> key = services_.turns.FindTaken(writes);
-  return key ? Conflict(*key, "other transactions wait for the key") : absl::OkStatus();
+  if (!key) return absl::OkStatus();
+  NoteReads(txn);
+  return Conflict(*key, "other transactions wait for the key");
 }
 
 bool Retries::WantsTurn() const {
   if (services_.locking == nullptr || turn_ || reservation() != nullptr || is_limited())
     return false;
-  if (keys_.size() < 2 || keys_.size() > kEarlyTurnKeysMax) return false;
-  return services_.cluster.GroupByRegion({keys_.front(), keys_.back()}).size() > 1;
+  return keys_.size() >= 2 && keys_.size() <= kEarlyTurnKeysMax;
 }
 
-asio::awaitable<void> Retries::TakeTurn() {
+asio::awaitable<void> Retries::TakeTurn(Keys read) {
   turn_.reset();
-  Turns::Turn turn = co_await services_.turns.Wait(keys_);
+  Turns::Turn turn = co_await services_.turns.Wait(keys_, std::move(read));
   turn_.emplace(std::move(turn));
 }
 
@@ -105,6 +111,7 @@ Duration Retries::EndOfCommit() const {
 
 void Retries::NoteConflict(const Transaction& txn, Duration commit_began) {
   if (services_.locking == nullptr || is_limited()) return;
+  NoteReads(txn);
   if (reservation_ == nullptr) reservation_ = services_.locking->NewReservation();
   reservation_->NoteConflict(txn, commit_began);
 }
@@ -114,8 +121,17 @@ void Retries::EnterScope(const void* coroutine, const Transaction& txn) {
   entry_->scope().BeginAttempt(txn);
 }
 
+void Retries::NoteReads(const Transaction& txn) {
+  read_.clear();
+  if (txn.reads() == nullptr) return;
+  for (const auto& [start, end] : txn.reads()->Ranges()) {
+    if (read_.size() == kReadKeysOfTurnMax) return;
+    if (end == start + '\0' && !txn.writes()->contains(start)) read_.push_back(start);
+  }
+}
+
 bool Retries::HasTurnFor(const std::string& key) const {
-  if (!turn_) return false;
+  if (!turn_ || !has_begun_with_turn_) return false;
   return key.empty() || std::binary_search(turn_->keys().begin(), turn_->keys().end(), key);
 }
 

@@ -14,7 +14,6 @@
 #include "common/client/txn/run_scope.h"
 #include "common/client/txn/services.h"
 #include "common/client/txn/turns.h"
-#include "common/client/txn/write_buffer.h"
 
 namespace tinykv {
 
@@ -32,17 +31,18 @@ class Retries {
   // false if the time is over.
   asio::awaitable<bool> Wait(absl::Status conflict);
 
-  // Call this before an attempt to commit `writes`. Returns a conflict if another transaction of
-  // this client has its turn for one of the keys, and this one has no turn. So a transaction that
-  // has failed before is not overtaken again and again.
-  absl::Status CheckTurn(const WriteBuffer& writes);
+  // Call this before an attempt to commit `txn`. Returns a conflict if another transaction of
+  // this client has its turn for one of the written keys, and this one has no turn. So a
+  // transaction that has failed before is not overtaken again and again.
+  absl::Status CheckTurn(const Transaction& txn);
 
   // Returns whether the commit that CheckTurn() has allowed should take a turn first. This is so in
-  // the database if its keys are in several regions. A rival would lock its keys in some of them,
-  // and then have to roll them back. With the turn, it has its conflict before any request.
+  // the database if it has several keys. A rival then has its conflict before any request, and its
+  // next attempt begins when this commit has ended, and not too early to see it.
   bool WantsTurn() const;
-  // Waits for the turn for the keys of the last CheckTurn(), and gives up any earlier turn.
-  asio::awaitable<void> TakeTurn();
+  // Waits for the turn for the keys of the last CheckTurn() and for `read`, and gives up any
+  // earlier turn.
+  asio::awaitable<void> TakeTurn(Keys read = {});
 
   // Returns the deadline of a commit that starts now. It is that of all attempts together, but at
   // least a quarter of the usual time. After a body that has used up all time, it is the usual one.
@@ -65,13 +65,18 @@ class Retries {
 
  private:
   bool is_limited() const { return limit_ != Duration::max(); }
-  // Returns whether this transaction has its turn for a key, or for any key if `key` is empty.
+  // Returns whether the whole last attempt has had its turn for a key, or for any key if `key` is
+  // empty. Its conflict then came from another client.
   bool HasTurnFor(const std::string& key) const;
+  // Sets `read_` after a conflict of `txn`.
+  void NoteReads(const Transaction& txn);
 
   Services& services_;
   const Duration limit_;
   RetrySchedule schedule_;
-  Keys keys_;                                      // of the last attempt
+  Keys keys_;  // of the last attempt
+  Keys read_;  // the single keys that it has only read
+  bool has_begun_with_turn_ = false;
   std::optional<Turns::Turn> turn_;                // for the keys of an earlier attempt
   std::unique_ptr<RangeReservation> reservation_;  // null before NoteConflict()
   Duration commit_time_ = {};
