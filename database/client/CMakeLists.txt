@@ -9,6 +9,6 @@ tinykv_test(shortcuts_test
 
 # This test runs the library against the locks of a store.
 tinykv_test(client_locks_test
-  SOURCES client_locks_test.cc client_reservations_test.cc read_and_lock_test.cc
+  SOURCES client_locks_test.cc client_reservations_test.cc crowd_test.cc read_and_lock_test.cc
   DEPENDS database_large_data database_locks database_serializable model_storage txn_clients
   LABELS stage4 slow)

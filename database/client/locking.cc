@@ -3,6 +3,8 @@
 #include "common/client/txn/locking.h"
 
 #include <algorithm>
+#include <atomic>
+#include <deque>
 #include <map>
 #include <utility>
 
@@ -20,10 +22,12 @@ namespace {
 
 class ProductLocking final : public ClientLocking {
  public:
-  explicit ProductLocking(Services& services) : services_(services) {}
+  explicit ProductLocking(Services& services) : services_(services) {
+    while (lanes_.size() < kLanes) lanes_.emplace_back(services.executor);
+  }
 
   std::unique_ptr<HeldLocks> NewLocks(Transaction& txn) override {
-    return NewPessimisticLocks(services_, txn);
+    return NewPessimisticLocks(services_, lanes_[lockers_++ % kLanes], txn);
   }
 
   std::shared_ptr<RecordedReads> NewReads() override { return NewRecordedReads(); }
@@ -59,6 +63,8 @@ class ProductLocking final : public ClientLocking {
 
  private:
   static constexpr Limit<size_t> kPushesMax = {"remembered pushes", 1024};
+  // A client has this many requests for the same first locks in the stores.
+  static constexpr size_t kLanes = 8;
 
   // Returns false if the transaction has ended, or if its client or its store cannot push.
   static asio::awaitable<absl::StatusOr<bool>> Push(Cluster& cluster, const kvrpcpb::LockInfo& lock,
@@ -92,6 +98,8 @@ class ProductLocking final : public ClientLocking {
   }
 
   Services& services_;
+  std::deque<Turns> lanes_;
+  std::atomic<size_t> lockers_ = 0;
   Mutex mutex_;
   // The transactions with these start timestamps can only commit after these timestamps.
   std::map<uint64_t, uint64_t> pushes_ ABSL_GUARDED_BY(mutex_);

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <chrono>
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -13,6 +14,8 @@
 #include "common/client/txn/timed_operation.h"
 #include "common/client/txn/transaction.h"
 #include "common/client/txn/txn_status.h"
+#include "common/env/coroutine.h"
+#include "common/storage/region_error.h"
 
 namespace tinykv {
 namespace {
@@ -114,12 +117,18 @@ absl::Status DeadlockOf(const kvextpb::LockResponse& response) {
   return Deadlock(response.deadlock().rbegin()->key(), Concat("deadlock: ", cycle));
 }
 
+bool IsRefusal(const absl::StatusOr<kvextpb::LockResponse>& response) {
+  if (!response.ok()) return BackoffOf(response.status()).count() > 0;
+  return response->held_by() != 0 || response->error().has_locked() ||
+         !response->deadlock().empty();
+}
+
 // Invariant: the write buffer of the transaction has all locked keys. So its prewrite finds out if
 // a lock was lost, and its commit leaves none behind.
 class PessimisticLocks final : public HeldLocks {
  public:
-  PessimisticLocks(Services& services, Transaction& txn)
-      : services_(services), txn_(txn), start_(txn.start_timestamp()) {}
+  PessimisticLocks(Services& services, Turns& lane, Transaction& txn)
+      : services_(services), lane_(lane), txn_(txn), start_(txn.start_timestamp()) {}
   ~PessimisticLocks() override {
     if (end_.ok()) Release(services_.EndFromNow());
   }
@@ -146,8 +155,10 @@ class PessimisticLocks final : public HeldLocks {
       const Duration end = services_.EndFromNow();
       end_ = co_await AcquireFirstKeys(wanted);
       if (end_.ok()) continue;
-      // These keys may be locked, too. If one is invalid, the store refuses its whole request.
-      services_.background.Start(ReleaseKeys(services_, start_, wanted.FirstKeys(), end));
+      // These keys have their own request. If one is invalid, the store refuses all of them.
+      if (!wanted.is_refused) {
+        services_.background.Start(ReleaseKeys(services_, start_, wanted.FirstKeys(), end));
+      }
       Release(end);
       co_return end_;
     }
@@ -210,8 +221,18 @@ class PessimisticLocks final : public HeldLocks {
       return keys;
     }
 
+    // Returns one key that stands for all of them.
+    Keys Name() const {
+      Keys name(1);
+      for (const std::string& key : FirstKeys()) name.front() += key + '\0';
+      return name;
+    }
+
     std::map<std::string, bool> was_written = {};  // by the transaction, before the call
     Duration since = {};
+    // The store has answered the last request, and has granted nothing. If a late copy still gets a
+    // lock, that lock expires.
+    bool is_refused = false;
   };
 
   // Moves at least one key from `wanted` to `held_`.
@@ -246,20 +267,29 @@ class PessimisticLocks final : public HeldLocks {
     return absl::OkStatus();
   }
 
+  // A wait in the lane needs no timer, because the transactions ahead give up earlier. This is not
+  // so with a time limit. And they may be waiting for the reservation of this one.
+  bool MayWaitInLane() const {
+    return held_.empty() && txn_.time_limit() == Duration::max() && !txn_.has_reservation();
+  }
+
   // Returns the response that has granted the locks of the first keys.
-  asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> WaitForLocks(const Wanted& wanted) {
+  asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> WaitForLocks(Wanted& wanted) {
     const TransactionOptions& options = services_.options;
     const Duration until = std::min(
         txn_.time_limit(), wanted.since + std::min(options.for_update_wait_max, options.deadline));
     TimedOperation operation(services_, txn_);
     Services& timed = operation.services();
     RetrySchedule schedule = timed.NewSchedule();
+    std::optional<Turns::Turn> turn;
+    if (MayWaitInLane()) turn.emplace(co_await lane_.Wait(wanted.Name()));
     while (true) {
       const Duration sent = services_.clock.Now();
       const Duration wait =
           std::min(until - sent, std::min(kWaitInStoreMax, BeatInterval(services_)));
       auto response = co_await timed.cluster.Lock(RequestFor(wanted, wait));
       absl::Status obstacle = response.status();
+      wanted.is_refused = IsRefusal(response);
       if (absl::IsUnimplemented(obstacle)) {
         co_return Annotate(obstacle, "the store has no pessimistic locks");
       }
@@ -276,6 +306,10 @@ class PessimisticLocks final : public HeldLocks {
         }
         const Duration now = services_.clock.Now();
         if (!obstacle.ok() && now >= until) co_return obstacle;
+        if (const Duration pause = response->pause_ms() * kMillisecond; pause > Duration::zero()) {
+          co_await SleepFor(services_.executor, std::min(pause, until - now));
+          continue;
+        }
         // Others could overtake during a pause. It is needed only if the store has not waited.
         if (absl::IsUnavailable(obstacle) && now - sent >= wait / 2) continue;
       }
@@ -313,6 +347,7 @@ class PessimisticLocks final : public HeldLocks {
   }
 
   Services& services_;
+  Turns& lane_;
   Transaction& txn_;
   const uint64_t start_;
   std::string primary_;
@@ -323,8 +358,8 @@ class PessimisticLocks final : public HeldLocks {
 
 }  // namespace
 
-std::unique_ptr<HeldLocks> NewPessimisticLocks(Services& services, Transaction& txn) {
-  return std::make_unique<PessimisticLocks>(services, txn);
+std::unique_ptr<HeldLocks> NewPessimisticLocks(Services& services, Turns& lane, Transaction& txn) {
+  return std::make_unique<PessimisticLocks>(services, lane, txn);
 }
 
 }  // namespace tinykv

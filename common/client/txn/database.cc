@@ -165,13 +165,14 @@ asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::BeginAtt
   TKV_CO_RETURN_IF_ERROR(start.status());
   auto txn = std::make_unique<Transaction>(services_, *start, began);
   txn->time_limit_ = time_limit;
+  txn->has_reservation_ = reservation != nullptr;
   TKV_CO_RETURN_IF_ERROR(txn->SetIsolation(level));
   co_return txn;
 }
 
 asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& txn,
                                                            Retries& retries) {
-  absl::Status turn = retries.CheckTurn(*txn.writes());
+  absl::Status turn = retries.CheckTurn(txn);
   if (!turn.ok()) {
     // An outer run may have the turn, and it waits for this transaction.
     const RunScope* const scope = co_await ScopeAround(services_, txn);

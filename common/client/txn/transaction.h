@@ -84,6 +84,8 @@ class Transaction : public Snapshot {
   const std::shared_ptr<WriteBuffer>& writes() const { return own_; }
   // Returns whether Database::Run() begins again after a conflict.
   bool is_repeatable() const { return is_repeatable_; }
+  // Returns whether younger writers wait for this attempt (RangeReservation).
+  bool has_reservation() const { return has_reservation_; }
   Duration began() const { return began_; }
   // Returns null before the first GetForUpdate().
   HeldLocks* locks() const { return locks_.get(); }
@@ -106,6 +108,7 @@ class Transaction : public Snapshot {
   mutable bool is_committed_ = false;
   bool has_late_writes_ = false;
   bool is_repeatable_ = false;
+  bool has_reservation_ = false;
 };
 
 }  // namespace tinykv
