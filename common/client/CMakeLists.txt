@@ -7,6 +7,7 @@ tinykv_library(common_client
   SOURCES
     attempt.cc
     backup.cc
+    call_gate.cc
     client_channel.cc
     cluster_routes.cc
     cluster_status.cc

@@ -31,4 +31,3 @@ if(NOT TINYKV_HAS_DATABASE)
 endif()
 
 tinykv_test(common_txn_test SOURCES overload_test.cc turns_test.cc DEPENDS common_txn sim LABELS common)
-tinykv_extend(common_client SOURCES ../call_gate.cc)
