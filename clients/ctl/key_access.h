@@ -59,6 +59,9 @@ class KeyAccess {
   virtual absl::StatusOr<PageSource> Scan(const std::string& start, const std::string& end,
                                           uint32_t page_pairs) = 0;
 
+  // Allows later scans to leave the values empty.
+  virtual void SkipValues() {}
+
   // Keeps garbage collections away from the data that later reads get, while this object exists.
   virtual absl::Status HoldForDump() { return absl::OkStatus(); }
 

@@ -198,6 +198,7 @@ bool PrintPage(Session& session, const Arguments& arguments, const std::vector<K
 absl::Status ScanKeys(Session& session, const Arguments& arguments) {
   TKV_ASSIGN_OR_RETURN(const KeySpan range, arguments.RangeFrom(arguments.start));
   TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
+  if (arguments.keys_only) keys->SkipValues();
   uint64_t left = session.LimitOf(arguments.limit);
   // Request one more pair than the limit, to find out whether there are more.
   const auto page_pairs = static_cast<uint32_t>(std::min(left, kPagePairsMax - 1) + 1);
@@ -218,6 +219,7 @@ absl::Status VisitRange(Session& session, const Arguments& arguments, bool delet
   if (deletes && !range.end.empty() && range.end < range.start)
     return InvalidArgument("--end is before the first key");
   TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
+  keys->SkipValues();
   session.deadline.BeginJob();
   TKV_ASSIGN_OR_RETURN(KeyAccess::PageSource next,
                        keys->Scan(range.start, range.end, kRangePagePairs));

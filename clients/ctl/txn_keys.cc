@@ -52,12 +52,13 @@ class TxnKeys final : public KeyAccess {
                        is_done = false]() mutable -> absl::StatusOr<std::vector<KeyValue>> {
       if (is_done) return std::vector<KeyValue>();
       TKV_RETURN_IF_ERROR(Keep(snapshot.timestamp()));
-      TKV_ASSIGN_OR_RETURN(std::vector<KeyValue> page, snapshot.Scan(next, end, page_pairs));
+      TKV_ASSIGN_OR_RETURN(std::vector<KeyValue> page, ReadPage(snapshot, next, end, page_pairs));
       is_done = page.size() < page_pairs;
       if (!page.empty()) next = page.back().key + '\0';
       return page;
     });
   }
+  void SkipValues() override { skips_values_ = true; }
   absl::Status HoldForDump() override {
     const Additions& additions = session_.additions;
     if (additions.hold_for_dump == nullptr) return absl::OkStatus();
@@ -86,6 +87,16 @@ class TxnKeys final : public KeyAccess {
   }
 
  private:
+  absl::StatusOr<std::vector<KeyValue>> ReadPage(const blocking::Snapshot& snapshot,
+                                                 const std::string& start, const std::string& end,
+                                                 uint32_t limit) const {
+    if (!skips_values_) return snapshot.Scan(start, end, limit);
+    TKV_ASSIGN_OR_RETURN(std::vector<std::string> keys, snapshot.ScanKeys(start, end, limit));
+    std::vector<KeyValue> page;
+    for (std::string& key : keys) page.push_back({std::move(key), ""});
+    return page;
+  }
+
   // Returns the same snapshot for all reads of a command.
   absl::StatusOr<blocking::Snapshot> ReadSnapshot() {
     if (!timestamp_) {
@@ -114,6 +125,7 @@ class TxnKeys final : public KeyAccess {
   const Clock& clock_ = session_.clock;
   const std::string moment_;
   const bool may_read_ahead_;  // Without a check, the input may be a slow pipe.
+  bool skips_values_ = false;
   std::optional<uint64_t> timestamp_;
   // A short scan of the current data needs no hold.
   Duration next_hold_ = clock_.Now() + (moment_.empty() ? kHoldInterval : Duration::zero());

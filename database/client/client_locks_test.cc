@@ -423,5 +423,23 @@ TEST_F(ClientLocksTest, ScanEachShowsPackedPagesAndOwnWrites) {
   EXPECT_GT(store_.packed_pages, 0);
 }
 
+TEST_F(ClientLocksTest, ReadsContinueAfterFullResponsesAndListKeysAtAnyStore) {
+  const std::string large(3 << 20, 'v');
+  for (const bool is_old : {false, true}) {
+    store_.is_old = is_old;
+    const auto writer = Begin();
+    for (const char* key : {"k1", "k2", "k3", "l"}) writer->Put(key, large);
+    ASSERT_EQ(Commit(*writer), absl::OkStatus());
+    const auto txn = Begin();
+    EXPECT_EQ(Await(txn->GetMany({"k0", "k1", "k2", "k3"})).value().size(), 3u);
+    txn->Delete("k1");
+    txn->Put("k4", "own");
+    EXPECT_EQ(Await(txn->ScanPrefix("k")).value().size(), 3u);
+    EXPECT_EQ(Await(txn->ScanReverse("", "l", 2)).value().back().key, "k3");
+    EXPECT_EQ(Await(txn->ScanKeys("k", "", 3)).value(), Keys({"k2", "k3", "k4"}));
+    EXPECT_EQ(Await(txn->Count("", "")).value(), 4u);
+  }
+}
+
 }  // namespace
 }  // namespace tinykv::grading::one_store

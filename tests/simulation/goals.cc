@@ -9,6 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "clients/ctl/cluster_time.h"
 #include "common/base/key_codec.h"
+#include "common/base/read_budget.h"
 #include "common/client/cluster_status.h"
 #include "common/client/key_at_bound.h"
 #include "common/client/raw_client.h"
@@ -314,6 +315,28 @@ absl::Status CheckLockOfBusyKeys(Cluster& cluster) {
   is_over = true;
   threads.reset();
   return commit.status();
+}
+
+absl::Status CheckLongReads(Cluster& cluster) {
+  // A reverse scan and GetMany() need two seeks for each key, and so twice their budget.
+  Keys keys;
+  while (keys.size() * ReadBudget::kStepsOfSeek < ReadBudget::kSteps) {
+    keys.push_back(Concat("a/long/", 10'000 + keys.size()));
+  }
+  const std::vector<KeyValue> both_ends = {{keys.back(), "last"}, {keys.front(), "first"}};
+  const std::shared_ptr<Database> database = OpenDatabase(cluster);
+  const auto write = [&](blocking::Transaction& txn) {
+    for (const std::string& key : keys) txn.Delete(key);
+    for (const KeyValue& pair : both_ends) txn.Put(pair.key, pair.value);
+    return absl::OkStatus();
+  };
+  TKV_RETURN_IF_ERROR(blocking::Run(*database, write).status());
+  TKV_ASSIGN_OR_RETURN(const blocking::Snapshot now, blocking::Read(*database));
+  TKV_ASSIGN_OR_RETURN(const auto scanned, now.ScanReverse("a/long/", "a/long0"));
+  if (scanned != both_ends) Found("a long scan finds ", Counted(scanned.size(), "pair"));
+  TKV_ASSIGN_OR_RETURN(const Pairs read, now.GetMany(keys));
+  if (read.size() != both_ends.size()) Found("a long read finds ", Counted(read.size(), "key"));
+  return absl::OkStatus();
 }
 
 absl::Status CheckCommitAfterBreak(Cluster& cluster) {

@@ -36,6 +36,10 @@ absl::Status CheckNoStarvation(Cluster& cluster);
 // A request for two keys gets them, although other transactions always have both or wait for them.
 absl::Status CheckLockOfBusyKeys(Cluster& cluster);
 
+// Reads that need more than their budget end early or move to the pool. An incomplete result is a
+// finding.
+absl::Status CheckLongReads(Cluster& cluster);
+
 // A serializable transaction fails if a range that it has read is deleted with its history. A
 // commit is a finding.
 absl::Status CheckCommitAfterBreak(Cluster& cluster);

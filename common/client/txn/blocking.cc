@@ -89,6 +89,20 @@ absl::StatusOr<uint64_t> RunOnThisThread(Database& database, std::optional<Isola
 
 }  // namespace
 
+absl::StatusOr<std::vector<KeyValue>> Snapshot::ScanPrefix(const std::string& prefix,
+                                                           size_t limit) const {
+  return WaitFor(InlineExecutor(), snapshot_.ScanPrefix(prefix, limit));
+}
+
+absl::StatusOr<std::vector<std::string>> Snapshot::ScanKeys(std::string start, std::string end,
+                                                            size_t limit) const {
+  return WaitFor(InlineExecutor(), snapshot_.ScanKeys(std::move(start), std::move(end), limit));
+}
+
+absl::StatusOr<uint64_t> Snapshot::Count(std::string start, std::string end) const {
+  return WaitFor(InlineExecutor(), snapshot_.Count(std::move(start), std::move(end)));
+}
+
 absl::Status Snapshot::ScanEach(std::string start, std::string end,
                                 const tinykv::Snapshot::Visitor& visitor, size_t limit) const {
   tinykv::Snapshot::Cursor cursor = {.rest = {std::move(start), std::move(end), limit}};

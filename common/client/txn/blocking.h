@@ -48,6 +48,11 @@ class Snapshot {
     return WaitFor(InlineExecutor(),
                    snapshot_.ScanReverse(std::move(start), std::move(end), limit));
   }
+  absl::StatusOr<std::vector<KeyValue>> ScanPrefix(const std::string& prefix,
+                                                   size_t limit = tinykv::Snapshot::kNoLimit) const;
+  absl::StatusOr<std::vector<std::string>> ScanKeys(
+      std::string start, std::string end, size_t limit = tinykv::Snapshot::kNoLimit) const;
+  absl::StatusOr<uint64_t> Count(std::string start, std::string end) const;
   // Calls `visitor` on this thread.
   absl::Status ScanEach(std::string start, std::string end,
                         const tinykv::Snapshot::Visitor& visitor,

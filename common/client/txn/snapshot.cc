@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <utility>
 
 #include "common/base/coding.h"
 #include "common/base/limit.h"
 #include "common/base/status.h"
+#include "common/base/tuple.h"
 #include "common/client/refusal.h"
 #include "common/client/txn/lock_quota.h"
 #include "common/client/txn/services.h"
@@ -36,6 +38,23 @@ absl::Status Unpack(const kvrpcpb::ScanResponse& response,
   }
   for (const kvrpcpb::KvPair& pair : response.pairs()) pairs.emplace_back(pair.key(), pair.value());
   return absl::OkStatus();
+}
+
+// Returns `stored` as `writes` change it, and stops soon after `limit` pairs. Both are sorted by
+// `is_before`.
+template <typename Views>
+Views Merge(const Views& stored, const auto& writes, auto is_before, size_t limit) {
+  Views merged;
+  auto next = stored.begin();
+  for (const auto& [key, write] : writes) {
+    if (merged.size() >= limit) return merged;
+    if (write.op == kvrpcpb::Op::Lock) continue;
+    while (next != stored.end() && is_before(next->first, key)) merged.push_back(*next++);
+    if (next != stored.end() && next->first == key) ++next;
+    if (write.op == kvrpcpb::Op::Put) merged.emplace_back(key, write.value);
+  }
+  merged.insert(merged.end(), next, stored.end());
+  return merged;
 }
 
 }  // namespace
@@ -123,11 +142,13 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadKeys(
     kvrpcpb::BatchGetRequest request;
     if (!context.passed_locks().empty()) *request.mutable_context() = context;
     request.set_version(timestamp_);
+    request.set_partial_ok(true);
     for (const std::string& key : keys) request.add_keys(key);
     auto response = co_await services.cluster.Call(KeySpan(keys), std::move(request));
     absl::Status result = response.status();
     if (response.ok()) {
-      keys.clear();
+      const auto unread = std::min<ptrdiff_t>(response->unread_keys(), std::ssize(keys));
+      keys.erase(keys.begin(), keys.end() - unread);
       LockQuota quota;
       for (kvrpcpb::KvPair& pair : *response->mutable_pairs()) {
         if (pair.has_error()) {
@@ -139,6 +160,7 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadKeys(
           found.push_back({std::move(*pair.mutable_key()), std::move(*pair.mutable_value())});
         }
       }
+      std::rotate(keys.begin(), keys.begin() + unread, keys.end());  // The locked keys come first.
     }
     TKV_CO_RETURN_IF_ERROR(co_await services.PauseAfter(std::move(result), schedule));
   }
@@ -157,9 +179,32 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadRange(Range range)
   co_return found;
 }
 
-asio::awaitable<absl::Status> Snapshot::ScanEach(std::string start, std::string end,
-                                                 Visitor visitor, size_t limit) const {
-  Cursor cursor = {.rest = {std::move(start), std::move(end), limit}};
+asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ScanPrefix(const std::string& prefix,
+                                                                     size_t limit) const {
+  return Scan(prefix, tuples::EndOfPrefix(prefix), limit);
+}
+
+asio::awaitable<absl::StatusOr<Keys>> Snapshot::ScanKeys(std::string start, std::string end,
+                                                         size_t limit) const {
+  Keys keys;
+  Range range = {
+      .start = std::move(start), .end = std::move(end), .limit = limit, .key_only = true};
+  Visitor add = [&keys](std::string_view key, std::string_view) { keys.emplace_back(key); };
+  TKV_CO_RETURN_IF_ERROR(co_await ReadEach(std::move(range), std::move(add)));
+  co_return keys;
+}
+
+asio::awaitable<absl::StatusOr<uint64_t>> Snapshot::Count(std::string start,
+                                                          std::string end) const {
+  uint64_t count = 0;
+  Range range = {.start = std::move(start), .end = std::move(end), .key_only = true};
+  Visitor add = [&count](std::string_view, std::string_view) { ++count; };
+  TKV_CO_RETURN_IF_ERROR(co_await ReadEach(std::move(range), std::move(add)));
+  co_return count;
+}
+
+asio::awaitable<absl::Status> Snapshot::ReadEach(Range range, Visitor visitor) const {
+  Cursor cursor = {.rest = std::move(range)};
   while (cursor.rest.limit > 0) {
     TKV_CO_RETURN_IF_ERROR(co_await Advance(cursor));
     for (const auto& [key, value] : cursor.page) visitor(key, value);
@@ -174,11 +219,19 @@ asio::awaitable<absl::Status> Snapshot::Advance(Cursor& cursor) const {
     cursor.pairs_max = static_cast<uint32_t>(std::min<size_t>(rest.limit, kPagePairsMax));
   TKV_CO_ASSIGN_OR_RETURN(cursor.response, co_await ReadPage(rest, cursor.pairs_max));
   TKV_CO_RETURN_IF_ERROR(Unpack(cursor.response, page));
-  const bool is_last = page.empty();
+  std::string edge = cursor.response.resume_key();
+  const bool is_last = edge.empty() && page.empty();
+  if (edge.empty() && !is_last) {
+    edge = rest.is_reverse ? std::string(page.back().first) : After(page.back().first);
+  }
   Range part = rest;
-  if (!is_last && rest.is_reverse) rest.end = part.start = page.back().first;
-  if (!is_last && !rest.is_reverse) rest.start = part.end = After(page.back().first);
+  if (!is_last && rest.is_reverse) rest.end = part.start = edge;
+  if (!is_last && !rest.is_reverse) rest.start = part.end = edge;
+  const size_t stored = page.size();
   if (writes_ != nullptr) AddWrites(part, page);
+  // A small limit must not cost a request for each key that the transaction has deleted.
+  if (page.size() < stored)
+    cursor.pairs_max = std::min<uint32_t>(2 * cursor.pairs_max, kPagePairsMax);
   page.resize(std::min(page.size(), rest.limit));
   RecordScan(std::move(part), page);
   rest.limit = is_last ? 0 : rest.limit - page.size();
@@ -195,6 +248,8 @@ asio::awaitable<absl::StatusOr<kvrpcpb::ScanResponse>> Snapshot::ReadPage(
   request.set_limit(pairs_max);
   request.set_version(timestamp_);
   request.set_accepts_packed(true);
+  request.set_partial_ok(true);
+  request.set_key_only(range.key_only);
   TimedOperation operation(*services_, *this);
   Services& services = operation.services();
   RetrySchedule schedule = services.NewSchedule();
@@ -237,13 +292,9 @@ void Snapshot::AddWrites(const Range& range, Views& page) const {
   const auto begin = writes_->lower_bound(range.start);
   const auto end = range.end.empty() ? writes_->end() : writes_->lower_bound(range.end);
   if (begin == end) return;
-  std::map<std::string_view, std::string_view> pairs(page.begin(), page.end());
-  for (auto write = begin; write != end; ++write) {
-    if (write->second.op == kvrpcpb::Op::Put) pairs[write->first] = write->second.value;
-    if (write->second.op == kvrpcpb::Op::Del) pairs.erase(write->first);
-  }
-  page.assign(pairs.begin(), pairs.end());
-  if (range.is_reverse) std::reverse(page.begin(), page.end());
+  const std::ranges::subrange own(begin, end);
+  page = range.is_reverse ? Merge(page, own | std::views::reverse, std::greater(), range.limit)
+                          : Merge(page, own, std::less(), range.limit);
 }
 
 }  // namespace tinykv

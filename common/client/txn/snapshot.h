@@ -76,7 +76,17 @@ class Snapshot {
   // page in memory. An error may come after some pairs. REQUIRES: `visitor` does not use the
   // transaction.
   asio::awaitable<absl::Status> ScanEach(std::string start, std::string end, Visitor visitor,
-                                         size_t limit = kNoLimit) const;
+                                         size_t limit = kNoLimit) const {
+    return ReadEach({std::move(start), std::move(end), limit}, std::move(visitor));
+  }
+  // Does what Scan() does, for the keys that begin with `prefix`.
+  asio::awaitable<absl::StatusOr<std::vector<KeyValue>>> ScanPrefix(const std::string& prefix,
+                                                                    size_t limit = kNoLimit) const;
+  // These return the keys that Scan() finds, or their number, and download no values.
+  asio::awaitable<absl::StatusOr<std::vector<std::string>>> ScanKeys(std::string start,
+                                                                     std::string end,
+                                                                     size_t limit = kNoLimit) const;
+  asio::awaitable<absl::StatusOr<uint64_t>> Count(std::string start, std::string end) const;
 
  protected:
   Snapshot(Services& services, uint64_t timestamp, std::shared_ptr<const WriteBuffer> writes)
@@ -104,6 +114,7 @@ class Snapshot {
     std::string end = {};
     size_t limit = kNoLimit;
     bool is_reverse = false;
+    bool key_only = false;  // The values may be missing.
   };
   struct Cursor {
     Range rest;              // The scan ends when the limit is 0.
@@ -113,17 +124,19 @@ class Snapshot {
   };
 
   asio::awaitable<absl::StatusOr<Page>> ReadRange(Range range) const;
+  asio::awaitable<absl::Status> ReadEach(Range range, Visitor visitor) const;
   // Moves `cursor` to the next page, which may be empty.
   asio::awaitable<absl::Status> Advance(Cursor& cursor) const;
   // Reads keys from the database. REQUIRES: they are sorted.
   asio::awaitable<absl::StatusOr<Page>> ReadKeys(std::vector<std::string> keys) const;
-  // Returns the next pairs of a scan. Only an empty page means that there are no more. Lowers
-  // `pairs_max` if that many pairs are too large for one page.
+  // Returns the next pairs of a scan. Only a page without pairs and without a resume_key means that
+  // there are no more. Lowers `pairs_max` if that many pairs are too large for one page.
   asio::awaitable<absl::StatusOr<kvrpcpb::ScanResponse>> ReadPage(const Range& range,
                                                                   uint32_t& pairs_max) const;
   // Records the part of `range` on which the result of its scan depends.
   void RecordScan(Range range, const Views& found) const;
-  // Changes `page`, which contains the first pairs of a scan, as the transaction's writes say.
+  // Changes `page`, which has the stored pairs of `range`, as the transaction's writes say. Stops
+  // at the limit of the range.
   void AddWrites(const Range& range, Views& page) const;
 
   Services* services_;  // never null

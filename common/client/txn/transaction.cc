@@ -53,13 +53,7 @@ absl::Status Transaction::BeginLocking() {
 }
 
 asio::awaitable<absl::Status> Transaction::DeleteRange(std::string start, std::string end) {
-  constexpr size_t kPairsAtOnce = 256;  // Only the keys stay in memory.
-  Keys keys;
-  for (std::string next = start;; next = keys.back() + '\0') {
-    TKV_CO_ASSIGN_OR_RETURN(auto pairs, co_await Scan(next, end, kPairsAtOnce));
-    for (KeyValue& pair : pairs) keys.push_back(std::move(pair.key));
-    if (pairs.size() < kPairsAtOnce) break;
-  }
+  TKV_CO_ASSIGN_OR_RETURN(Keys keys, co_await ScanKeys(start, end));
   // GetForUpdate() may have found keys that the snapshot lacks.
   for (auto own = own_->lower_bound(start); own != own_->end(); ++own) {
     if (!end.empty() && own->first >= end) break;
