@@ -26,6 +26,9 @@ class ReadBudget {
   // A response whose client can ask for the rest ends at this size.
   static constexpr Limit<size_t> kPageBytes = {"bytes of a page", 2 << 20, 8 << 10};
 
+  // A simulation sets this, so that steps take time on its processors.
+  static inline void (*on_spend)(uint64_t steps) = nullptr;
+
   // While a Scope exists, its budget is the current one of this thread. The budget may be null.
   class Scope {
    public:
@@ -55,6 +58,7 @@ class ReadBudget {
   // Counts work that was just done. Returns false if the read must fail with status(). The work
   // that uses the budget up still succeeds, so a read of one large value is not wasted.
   [[nodiscard]] bool Spend(uint64_t steps, size_t bytes) {
+    if (on_spend != nullptr) on_spend(steps);
     if (spent_ >= granted_) {
       if (status_.ok()) status_ = CheckExtension();
       if (!status_.ok()) return false;

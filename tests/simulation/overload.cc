@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "common/base/read_budget.h"
 #include "common/client/cluster_status.h"
 #include "common/client/txn/txn_status.h"
 #include "common/env/coroutine.h"
@@ -36,6 +37,9 @@ constexpr size_t kStartedAtOnce = 50;
 constexpr uint64_t kLargeRows = 20;
 constexpr uint64_t kHotKeys = 60;
 constexpr uint64_t kScannedRows = 100;
+// A scan of these rows passes two records for each, which is more than a short read may.
+constexpr uint64_t kDeletedRows = 12'000;
+constexpr uint64_t kRecordsPerStep = 8;
 constexpr seconds kModestWaitMax{4};
 constexpr seconds kPauseMax{6};
 
@@ -45,13 +49,32 @@ class Crowd {
 
   void Play() {
     Prepare();
-    if (load_.grows) return Grow();
+    if (load_.grows) {
+      Grow();
+    } else if (load_.work == Work::kSpike) {
+      Spike();
+    } else if (load_.work == Work::kCounter) {
+      CrowdAtCounter();
+    } else if (load_.work == Work::kEmptied) {
+      ScanEmptiedRange();
+    } else {
+      Swell();
+    }
+    SetClients(0);
+    if (!Thread::Await([this] { return running_ == 0; }, seconds(45)))
+      Found(running_, " clients never end");
+    CheckCounters();
+  }
+
+ private:
+  using Work = Overload::Work;
+
+  // Each client begins an operation when its last one has ended, and they become far too many.
+  void Swell() {
     SetSituation("without overload");
     SetClients(kUsualClients);
     const double usual = Measure(seconds(3), seconds(5));
-    SetSituation(Concat("during an overload by ", NameOf(load_.work)));
-    is_overloaded_ = true;
-    cluster_.AddClient("modest", [this] { BeModest(); });
+    BeginOverload(kModestWaitMax);
     SetClients(std::min(static_cast<uint64_t>(kCrowdSeconds * usual), kCrowdMax));
     Thread::Await([this] { return running_ == wanted_; });
     // Each connection also asks the scheduler for its members now and then, whatever it does. The
@@ -60,7 +83,9 @@ class Crowd {
     if (load_.work == Work::kHotKeys && load_.connections > kHotKeys) share = 0.25;
     const double crowded = Measure(seconds(8), seconds(10));
     Expect(crowded, share * usual);
-    CheckDoctor(crowded);
+    // Clients that wait for each other's keys need not overload a store. Nor does a crowd whose
+    // large batches let the cluster serve all of it in about a second.
+    CheckDoctor(load_.work != Work::kHotKeys && static_cast<double>(wanted_) > 1.5 * crowded);
     is_overloaded_ = false;
     if (load_.work != Work::kTimestamps)
       load_.loses_store ? LoseStore(share * usual) : MoveRegions(share * usual);
@@ -70,13 +95,68 @@ class Crowd {
     if (!Thread::Await([this] { return running_ <= kUsualClients; }, seconds(45)))
       Found(running_, " clients are still waiting");
     Expect(Measure(seconds(3), seconds(5)), (load_.loses_store ? 0.4 : 0.6) * usual);
-    SetClients(0);
-    Thread::Await([this] { return running_ == 0; });
-    CheckCounters();
   }
 
- private:
-  using Work = Overload::Work;
+  // Operations arrive on their own schedule, so a slow cluster does not slow them down.
+  void Spike() {
+    SetClients(256);
+    const double best = Measure(seconds(2), seconds(3));
+    SetClients(0);
+    BeginOverload(kModestWaitMax);
+    arrivals_per_second_ = 4 * best;
+    Expect(Measure(seconds(3), seconds(5)), 0.7 * best);
+    SetSituation("five seconds after a spike");
+    arrivals_per_second_ = 0.3 * best;
+    Expect(Measure(seconds(5), seconds(5)), 0.8 * arrivals_per_second_);
+    arrivals_per_second_ = 0;
+    is_overloaded_ = false;
+  }
+
+  void CrowdAtCounter() {
+    SetClients(16);
+    const double usual = Measure(seconds(2), seconds(5));
+    BeginOverload(kModestWaitMax);
+    SetClients(600);
+    Thread::Await([this] { return running_ == wanted_; });
+    Expect(Measure(seconds(5), seconds(10)), 0.8 * usual);
+    CheckDoctor(/*overloads=*/false);
+    is_overloaded_ = false;
+  }
+
+  void ScanEmptiedRange() {
+    ReadBudget::on_spend = [](uint64_t records) {
+      static uint64_t unpaid = 0;
+      unpaid += records;
+      const uint64_t steps = std::exchange(unpaid, unpaid % kRecordsPerStep) / kRecordsPerStep;
+      if (steps > 0) Process::Current().Compute(static_cast<int>(steps));
+    };
+    BeginOverload(seconds(1));
+    SetClients(32);
+    Expect(Measure(seconds(2), seconds(8)), 1);
+    CheckDoctor(/*overloads=*/false);
+    is_overloaded_ = false;
+  }
+
+  void BeginOverload(seconds modest_wait_max) {
+    SetSituation(Concat("during an overload by ", NameOf(load_.work)));
+    is_overloaded_ = true;
+    cluster_.AddClient("modest", [this, modest_wait_max] { BeModest(modest_wait_max); });
+  }
+
+  void EmptyARange() {
+    constexpr uint64_t kRowsAtOnce = 1000;
+    const auto database = OpenDatabase(cluster_);
+    for (uint64_t first = 0; first < 2 * kDeletedRows; first += kRowsAtOnce) {
+      const auto write = [first](blocking::Transaction& txn) {
+        for (uint64_t row = first; row < first + kRowsAtOnce; ++row) {
+          const std::string key = Concat("p/gone/", row % kDeletedRows);
+          row < kDeletedRows ? txn.Put(key, "x") : txn.Delete(key);
+        }
+        return absl::OkStatus();
+      };
+      Insist(cluster_, "empty a range", [&] { return blocking::Run(*database, write).status(); });
+    }
+  }
 
   void Prepare() {
     for (const char* key : kRegions) {
@@ -96,6 +176,7 @@ class Crowd {
     };
     Insist(cluster_, "write rows",
            [&] { return blocking::Run(*OpenDatabase(cluster_), fill).status(); });
+    if (load_.work == Work::kEmptied) EmptyARange();
     Insist(cluster_, "come to rest", [this] { return CheckRest(cluster_); });
     const bool hits_scheduler = load_.work == Work::kTimestamps;
     for (Host* server : hits_scheduler ? cluster_.schedulers() : cluster_.stores())
@@ -117,37 +198,43 @@ class Crowd {
     wanted_ = clients;
   }
 
-  // Each machine runs the clients whose numbers leave the rest `machine`.
+  // Each machine runs the clients whose connections leave the rest `machine`. An arrival is a
+  // client with one operation.
   void RunMachine(uint64_t machine) {
     const auto timers = MakeThreadExecutor({.name = "client-timers"});
     std::map<uint64_t, std::unique_ptr<Database>> databases;
     std::set<uint64_t> running;
-    for (;; Thread::Sleep(milliseconds(100))) {
+    const auto start = [&](uint64_t client) {
+      const uint64_t connection = client % load_.connections;
+      if (connection % kMachines != machine || !running.insert(client).second) return;
+      std::unique_ptr<Database>& database = databases[connection];
+      if (database == nullptr) {
+        ClientOptions options = cluster_.OptionsOfClient();
+        options.executor = timers.get();
+        database =
+            Database::Open(options, {.seed = options.seed, .isolation = IsolationLevel::kSnapshot})
+                .value();
+      }
+      ++running_;
+      StartCoroutine(InlineExecutor(), RunClient(*database, client), [&, client](const auto&) {
+        running.erase(client);
+        --running_;
+      });
+    };
+    uint64_t next_arrival = kCrowdMax;
+    for (double due = 0;; Thread::Sleep(milliseconds(100))) {
       const size_t open_max = databases.size() + kOpenedAtOnce;
       const size_t running_max = running.size() + kStartedAtOnce;
       for (uint64_t client = 0; client < wanted_; ++client) {
         if (databases.size() >= open_max || running.size() >= running_max) break;
-        const uint64_t connection = client % load_.connections;
-        if (connection % kMachines != machine || !running.insert(client).second) continue;
-        std::unique_ptr<Database>& database = databases[connection];
-        if (database == nullptr) {
-          ClientOptions options = cluster_.OptionsOfClient();
-          options.executor = timers.get();
-          database = Database::Open(options,
-                                    {.seed = options.seed, .isolation = IsolationLevel::kSnapshot})
-                         .value();
-        }
-        ++running_;
-        StartCoroutine(InlineExecutor(), RunClient(*database, client), [&, client](const auto&) {
-          running.erase(client);
-          --running_;
-        });
+        start(client);
       }
+      for (due += arrivals_per_second_ / 10; due >= 1; --due) start(next_arrival++);
     }
   }
 
   asio::awaitable<void> RunClient(Database& database, uint64_t client) {
-    while (client < wanted_) {
+    for (bool is_first = true; is_first || client < wanted_; is_first = false) {
       const absl::Status status = co_await Operate(database, client);
       if (status.ok()) {
         ++done_;
@@ -163,8 +250,10 @@ class Crowd {
   asio::awaitable<absl::Status> Operate(Database& database, uint64_t client) {
     const std::string region = kRegions[client % kRegions.size()];
     if (load_.work == Work::kTimestamps) co_return (co_await database.Read()).status();
-    if (load_.work == Work::kScans) {
+    if (load_.work == Work::kScans || load_.work == Work::kEmptied) {
       TKV_CO_ASSIGN_OR_RETURN(const Snapshot snapshot, co_await database.Read());
+      if (load_.work == Work::kEmptied)
+        co_return (co_await snapshot.Scan("p/gone/", "p/row0", 10)).status();
       co_return (co_await snapshot.Scan(region + "row/", region + "row0")).status();
     }
     const bool is_hot = load_.work == Work::kHotKeys;
@@ -177,6 +266,7 @@ class Crowd {
 
   asio::awaitable<absl::Status> Increment(Transaction& txn, std::string counter,
                                           uint64_t client) const {
+    if (load_.work == Work::kCounter) co_return (co_await txn.Add("p/counter/hot", 1)).status();
     auto read = load_.work == Work::kLocks ? txn.GetForUpdate(counter) : txn.Get(counter);
     TKV_CO_ASSIGN_OR_RETURN(const auto value, co_await std::move(read));
     txn.Put(counter, Concat(std::stoull(value.value_or("0")) + 1));
@@ -190,7 +280,7 @@ class Crowd {
   }
 
   // If each client has its own connection, none is more modest than the others.
-  void BeModest() {
+  void BeModest(seconds wait_max) {
     const auto database =
         Database::Open(cluster_.OptionsOfClient(), {.isolation = IsolationLevel::kSnapshot})
             .value();
@@ -200,7 +290,7 @@ class Crowd {
         txn.Put("a/modest", "x");
         return txn.Get("h/modest").status();
       });
-      if (is_overloaded_ && (!commit.ok() || cluster_.Now() - began > kModestWaitMax)) {
+      if (is_overloaded_ && (!commit.ok() || cluster_.Now() - began > wait_max)) {
         Found("a modest client has waited for ", (cluster_.Now() - began) / milliseconds(1),
               " ms: ", commit.status().ToString());
       }
@@ -227,13 +317,9 @@ class Crowd {
           std::lround(least), " or more");
   }
 
-  void CheckDoctor(double rate) {
+  void CheckDoctor(bool overloads) {
     const CtlResult doctor = RunCtlForOutput(cluster_, "doctor", {}, /*json=*/true);
     if (!doctor.is_ok) Found("the doctor finds a problem: ", doctor.output);
-    // Clients that wait for each other's keys need not overload a store. Nor does a crowd whose
-    // large batches let the cluster serve all of it in about a second.
-    const bool overloads =
-        load_.work != Work::kHotKeys && static_cast<double>(wanted_) > 1.5 * rate;
     if (overloads && !absl::StrContains(doctor.output, "\"overloaded\""))
       Found("the doctor does not name the overload: ", doctor.output);
     if (const absl::Status ready = CheckReady(cluster_.servers()); !ready.ok())
@@ -285,9 +371,6 @@ class Crowd {
     Expect(Measure(seconds(25), seconds(10)), 1.5 * before);
     Insist(cluster_, "come to rest under load", [this] { return CheckRest(cluster_); });
     if (load_.loses_store) LoseStore(before / 2);
-    SetClients(0);
-    Thread::Await([this] { return running_ == 0; });
-    CheckCounters();
   }
 
   void CheckCounters() {
@@ -311,6 +394,7 @@ class Crowd {
   Cluster& cluster_;
   const Overload load_ = cluster_.plan().overload.value_or(Overload());
   bool is_overloaded_ = false;  // and there is no other trouble
+  double arrivals_per_second_ = 0;
   uint64_t wanted_ = 0;
   uint64_t running_ = 0;
   uint64_t done_ = 0;

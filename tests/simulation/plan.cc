@@ -184,7 +184,12 @@ Plan Plan::DrawWithOverload(uint64_t seed) {
   Random random(seed);
   const auto work = static_cast<Work>(seed % Overload::kWorks);
   // A client asks for the timestamps of all its callers at once.
-  const uint64_t connections = work == Work::kTimestamps ? 4000 : OneOf(random, {1, 4, 40, 4000});
+  uint64_t connections = work == Work::kTimestamps ? 4000 : OneOf(random, {1, 4, 40, 4000});
+  // A service has some processes, and not a connection for each arrival.
+  if (work == Work::kSpike) connections = OneOf(random, {1, 4, 40});
+  // The first seed lets each client wait for the lock on its own connection.
+  if (work == Work::kCounter && seed < Overload::kWorks) connections = 4000;
+  if (work == Work::kEmptied) connections = OneOf(random, {1, 4});
   const std::string reserve = Concat("--raft.disk-reserve=", kReserveBytes);
   return {.seed = seed,
           .stores = 3,
@@ -219,13 +224,18 @@ Plan Plan::DrawWithSlowSyncs(uint64_t seed) {
 }
 
 const char* NameOf(Overload::Work work) {
-  constexpr std::array<const char*, Overload::kWorks> kNames = {"small transactions",
-                                                                "large transactions",
-                                                                "transactions across regions",
-                                                                "locks",
-                                                                "hot keys",
-                                                                "scans",
-                                                                "timestamps"};
+  constexpr std::array<const char*, Overload::kWorks> kNames = {
+      "small transactions",
+      "large transactions",
+      "transactions across regions",
+      "locks",
+      "hot keys",
+      "scans",
+      "timestamps",
+      "a spike",
+      "a hot counter",
+      "scans of deleted keys",
+  };
   return kNames.at(static_cast<size_t>(work));
 }
 

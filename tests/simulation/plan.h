@@ -32,8 +32,19 @@ const char* NameOf(Mistake mistake);
 
 // overload.cc lets too many clients do one kind of work.
 struct Overload {
-  enum class Work : uint8_t { kSmall, kLarge, kRegions, kLocks, kHotKeys, kScans, kTimestamps };
-  static constexpr uint64_t kWorks = static_cast<uint64_t>(Work::kTimestamps) + 1;
+  enum class Work : uint8_t {
+    kSmall,
+    kLarge,
+    kRegions,
+    kLocks,
+    kHotKeys,
+    kScans,
+    kTimestamps,
+    kSpike,
+    kCounter,
+    kEmptied
+  };
+  static constexpr uint64_t kWorks = static_cast<uint64_t>(Work::kEmptied) + 1;
 
   Work work = Work::kSmall;
   uint64_t connections = 1;  // The clients share this many databases.
