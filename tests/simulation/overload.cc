@@ -29,7 +29,7 @@ constexpr std::array kRegions = {"a/", "h/", "p/"};
 constexpr uint64_t kUsualClients = 48;
 // The crowd has as many clients as the cluster serves in this time.
 constexpr double kCrowdSeconds = 7;
-constexpr uint64_t kCrowdMax = 3000;
+constexpr uint64_t kCrowdMax = 4000;
 // A server must receive a request or a connection before it can delay it. So in each tenth of a
 // second, a machine adds only as many clients as the slow servers can receive.
 constexpr size_t kOpenedAtOnce = 5;
