@@ -87,8 +87,8 @@ class Crowd {
     // large batches let the cluster serve all of it in about a second.
     CheckDoctor(load_.work != Work::kHotKeys && static_cast<double>(wanted_) > 1.5 * crowded);
     is_overloaded_ = false;
-    if (load_.work != Work::kTimestamps)
-      load_.loses_store ? LoseStore(share * usual) : MoveRegions(share * usual);
+    const double least = 0.4 * usual * (share / 0.7);
+    if (load_.work != Work::kTimestamps) load_.loses_store ? LoseStore(least) : MoveRegions(least);
     SetSituation("after an overload");
     SetClients(kUsualClients);
     // The last requests of the crowd are part of the overload.
@@ -338,7 +338,7 @@ class Crowd {
     Host& store = *cluster_.stores()[cluster_.random().Uniform(cluster_.stores().size())];
     SetSituation("during an overload, and after a crash of " + store.name());
     RunInWorld(cluster_, [&] { store.Crash(sim::CrashKind::kProcess); });
-    ExpectProgress(least / 2);
+    ExpectProgress(least);
   }
 
   // A store that is taken offline gives all its replicas to a new one.
@@ -352,7 +352,7 @@ class Crowd {
       if (status.stores.size() < cluster_.stores().size()) return Unavailable("a store is missing");
       return RunCtl(cluster_, Concat("store offline ", status.stores.front().store_id));
     });
-    ExpectProgress(least / 2);
+    ExpectProgress(least);
   }
 
   // Three stores are added to three fully used ones.
@@ -370,7 +370,7 @@ class Crowd {
     ExpectProgress(before / 2);
     Expect(Measure(seconds(25), seconds(10)), 1.5 * before);
     Insist(cluster_, "come to rest under load", [this] { return CheckRest(cluster_); });
-    if (load_.loses_store) LoseStore(before / 2);
+    if (load_.loses_store) LoseStore(before / 4);
   }
 
   void CheckCounters() {
