@@ -77,10 +77,9 @@ class Crowd {
     BeginOverload(kModestWaitMax);
     SetClients(std::min(static_cast<uint64_t>(kCrowdSeconds * usual), kCrowdMax));
     Thread::Await([this] { return running_ == wanted_; });
-    // Each connection also asks the scheduler for its members now and then, whatever it does. The
-    // usual clients have no conflicts. At the hot keys, only those of one connection take turns.
-    double share = load_.work == Work::kTimestamps ? 0.5 : 0.7;
-    if (load_.work == Work::kHotKeys && load_.connections > kHotKeys) share = 0.25;
+    // The usual clients have no conflicts. At the hot keys, only those of one connection take
+    // turns.
+    const double share = load_.work == Work::kHotKeys && load_.connections > kHotKeys ? 0.25 : 0.7;
     const double crowded = Measure(seconds(8), seconds(10));
     Expect(crowded, share * usual);
     // Clients that wait for each other's keys need not overload a store. Nor does a crowd whose
