@@ -33,7 +33,7 @@ asio::awaitable<absl::StatusOr<std::map<std::string, std::string>>> Transaction:
   });
   // The locks change the buffered writes, perhaps on another thread. So the read must not use them.
   Pairs found = TakeWritten(read);
-  const Snapshot stored(services(), timestamp());
+  const Snapshot stored(services(), timestamp(), time_limit());
   std::vector<asio::awaitable<absl::StatusOr<Pairs>>> calls;
   calls.push_back(GetManyForUpdate(std::move(locked)));
   if (!read.empty()) calls.push_back(stored.GetMany(std::move(read)));
