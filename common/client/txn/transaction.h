@@ -52,7 +52,7 @@ class Transaction : public Snapshot {
 
   // Locks `key` at once (a pessimistic lock), and returns its newest value or this transaction's
   // own write. The value may be newer than the snapshot, which all other reads still show. Waits
-  // while another transaction has the key; the oldest one gets it next. The lock is held until the
+  // while another transaction has the key; older ones usually go first. The lock is held until the
   // commit or until this object is destroyed, which must happen before its Database is.
   // REQUIRES: no other call is running.
   // Errors: kInvalidArgument if `key` is empty; kAborted after a deadlock (IsDeadlock()) or a
