@@ -92,6 +92,9 @@ class Connection {
   // Raw calls wait at this gate by themselves. A Database lets its transactions wait there.
   CallGate& gate() { return *gate_; }
 
+  // A raw write takes effect only once if its context has a ticket with such an id.
+  uint64_t NewWriteId() { return tickets_.NewId(); }
+
   // Same as ClusterRoutes::GroupByRegion().
   std::vector<std::vector<std::string>> GroupByRegion(std::vector<std::string> keys) {
     return routes_->GroupByRegion(std::move(keys));
@@ -150,6 +153,9 @@ class Connection::Operation {
 
   static void Start(std::unique_ptr<Operation> operation) {
     Operation& started = *operation.release();
+    if constexpr (kAnswersRawWrite<Response>) {
+      started.write_.id = started.request_.context().ticket().write_id();
+    }
     started.Publish(Duration::max());
     started.PassGate();
   }
@@ -230,7 +236,8 @@ class Connection::Operation {
       connection_.options_.cluster->Name(*request_.mutable_context());
       if constexpr (kAnswersRawWrite<Response>) {
         *request_.mutable_context()->mutable_ticket() =
-            connection_.tickets_.For(*place_->store, now + timeout_);
+            connection_.tickets_.For(*place_->store, write_, now + timeout_);
+        attempt_sent_at_ = now;
       }
       request_.mutable_context()->set_timeout_ms(1 + timeout_ / kUnit);
       request_.mutable_context()->set_queued_ms(connection_.gate_->longest_wait() / kUnit);
@@ -277,7 +284,8 @@ class Connection::Operation {
       const bool is_open = error.ok()
                                ? !response_.error().empty() && !HadNoEffect(response_.refusal())
                                : MayHaveArrived(error);
-      if (is_open) connection_.tickets_.Abandon(request_.context().ticket());
+      if (is_open)
+        connection_.tickets_.Abandon(request_.context().ticket(), attempt_sent_at_, write_);
     }
     const Aim aim = AimOf(request_, keys_);
     if (!error.ok()) {
@@ -371,6 +379,8 @@ class Connection::Operation {
   bool is_last_ = false;           // whether this attempt may use all remaining time
   bool has_open_attempt_ = false;  // whether a failed attempt may have been applied
   int refusals_ = 0;               // that have brought an id or a ticket
+  WriteTickets::Write write_;      // Only raw writes use this and the next member.
+  Duration attempt_sent_at_ = {};
   std::shared_ptr<grpc::ClientContext> context_;
   Response response_;
   FailedAttempts failed_;

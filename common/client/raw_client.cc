@@ -49,6 +49,10 @@ auto RawClient::Call(Method method, const Make& make) {
     const auto mode = static_cast<kvrpcpb::RawMode>(mode_.load());
     auto request = make();
     request.mutable_context()->set_raw_mode(mode);
+    using Response = decltype(connection_->Call(method, request))::value_type;
+    if constexpr (kAnswersRawWrite<Response>) {
+      request.mutable_context()->mutable_ticket()->set_write_id(connection_->NewWriteId());
+    }
     EncodedKeys route = RouteOf(request);
     auto response = connection_->Call(method, std::move(request), std::move(route));
     if (mode != kvrpcpb::RawPlainBounds || !AsksForEncodedBounds(RawStatusOf(response))) {

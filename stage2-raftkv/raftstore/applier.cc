@@ -159,6 +159,8 @@ absl::Status Applier::ApplyEntry(const raft::Entry& entry, AppliedRegion& region
   TKV_RETURN_IF_ERROR(ApplyCommand(id, *command, region, effect));
   round.batch.Append(effect.batch);
   round.write_directly = std::move(effect.write_directly);
+  const uint64_t write_id = command->header().write_id();
+  if (write_id != 0 && listener_.writes != nullptr) listener_.writes->Add(write_id);
   for (const metapb::Region& begun : effect.begun) {
     const absl::Status status = Begin(begun, round.touched[region.region.id()], round.batch);
     if (!status.ok()) round.error = status;
@@ -202,6 +204,7 @@ absl::Status Applier::Write(const Round& round) {
 
 void Applier::Ingest(ApplySnapshot snapshot) {
   if (!error_.ok()) return;
+  if (listener_.writes != nullptr) listener_.writes->NoteSnapshot(snapshot.region);
   const absl::Status status = Replace(snapshot, regions_[snapshot.region.id()]);
   if (!status.ok()) return Fail(status);
   listener_.applied({{.region = snapshot.region.id(),

@@ -24,6 +24,7 @@
 #include "common/env/inbox.h"
 #include "stage2-raftkv/raftstore/admin_handlers.h"
 #include "stage2-raftkv/raftstore/engines.h"
+#include "stage2-raftkv/raftstore/extras/applied_writes.h"
 #include "stage2-raftkv/raftstore/proposals.h"
 #include "stage2-raftkv/raftstore/snapshots/snapshots.h"
 
@@ -105,6 +106,7 @@ class Applier {
     std::function<void(std::vector<Applied>)> applied;
     std::function<void(absl::Status)> failed;
     Monitor* monitor = &Monitor::None();  // gets the outcomes of repairs; never null
+    AppliedWrites* writes = nullptr;      // gets the ids of raw writes, unless it is null
   };
   // All arguments must outlive the applier. It calls the listener on `executor`.
   Applier(lsm::DB& kv, const AdminHandlers& handlers, Executor& executor, Listener listener);

@@ -67,6 +67,19 @@ class RaftStorageTest : public raftstore::WholeStoreTest {
     ASSERT_TRUE(status.ok()) << status;
   }
 
+  // Sends a put of the key "a" with an id, and with a new ticket.
+  absl::Status Attempt(uint64_t id, Duration retry_age = {}) {
+    kvrpcpb::Context context;
+    errorpb::WriteTicket& ticket = *context.mutable_ticket();
+    WriteSet writes;
+    writes.Put(ColumnFamily::kDefault, "a", Concat(id));
+    ticket = RegionErrorOf(Await(storage_->Write(context, writes))).value().fresh_ticket();
+    ticket.set_lifetime_ns(Duration(std::chrono::seconds(5)).count());
+    ticket.set_write_id(id);
+    ticket.set_retry_age_ns(retry_age.count());
+    return Await(storage_->Write(context, writes));
+  }
+
   std::unique_ptr<StorageReader> Reader() {
     auto reader = Await(storage_->Reader({}));
     EXPECT_TRUE(reader.ok()) << reader.status();
@@ -162,6 +175,14 @@ TEST_F(RaftStorageTest, ARequestThatNamesARegionNeedsItsEpoch) {
   *context.mutable_region_epoch() = Region().region_epoch();
   EXPECT_TRUE(Await(storage_->Reader(context)).ok());
   EXPECT_TRUE(Await(storage_->Write(context, {})).ok());
+}
+
+TEST_F(RaftStorageTest, AppliesARetryOnlyIfNoEarlierAttemptCanHaveBeenApplied) {
+  ASSERT_EQ(Attempt(1), absl::OkStatus());
+  ASSERT_EQ(Attempt(2, std::chrono::seconds(1)), absl::OkStatus());
+  EXPECT_EQ(Attempt(1, std::chrono::seconds(4)), absl::OkStatus());
+  EXPECT_TRUE(absl::IsFailedPrecondition(Attempt(3, std::chrono::hours(1))));  // before the start
+  EXPECT_EQ(Reader()->Get(ColumnFamily::kDefault, "a").value(), "2");
 }
 
 }  // namespace

@@ -104,7 +104,8 @@ Store::Store(const StoreOptions& options, const StoreEnvironment& environment,
       applier_(environment.engines.kv, extensions_.handlers, environment.apply,
                {.applied = [this](std::vector<Applied> applied) { Post(std::move(applied)); },
                 .failed = [this](absl::Status status) { Post(Failed{std::move(status)}); },
-                .monitor = &environment_.monitor}),
+                .monitor = &environment_.monitor,
+                .writes = &applied_writes_}),
       watch_(options_.raft.election_ticks),
       services_{.options = options_,
                 .clock = environment_.clock,
@@ -181,8 +182,14 @@ void Store::Propose(raft_cmdpb::RaftCmdRequest request, CommandDone done) {
   if (request.has_admin_request() && extensions_.prepare) {
     extensions_.prepare(*request.mutable_admin_request());
   }
+  if (request.header().ticket().retry_age_ns() > 0) {
+    return ProposeRetry(std::move(request), std::move(done));
+  }
   std::unique_ptr<errorpb::WriteTicket> ticket;
-  if (request.header().has_ticket()) ticket.reset(request.mutable_header()->release_ticket());
+  if (request.header().has_ticket()) {
+    ticket.reset(request.mutable_header()->release_ticket());
+    request.mutable_header()->set_write_id(ticket->write_id());
+  }
   std::string data = request.SerializeAsString();
   const uint64_t bytes = data.size();
   if (bytes > options_.command_bytes_max) {
@@ -193,6 +200,21 @@ void Store::Propose(raft_cmdpb::RaftCmdRequest request, CommandDone done) {
                 .data = std::move(data),
                 .done = std::move(done),
                 .ticket = std::move(ticket)});
+}
+
+void Store::ProposeRetry(raft_cmdpb::RaftCmdRequest retry, CommandDone done) {
+  raft_cmdpb::RaftCmdRequest empty;
+  *empty.mutable_header() = retry.header();
+  empty.mutable_header()->mutable_ticket()->clear_write_id();
+  empty.mutable_header()->mutable_ticket()->clear_retry_age_ns();
+  Propose(std::move(empty),
+          [this, retry = std::move(retry), done = std::move(done)](absl::Status status) mutable {
+            if (!status.ok()) return done(std::move(status));
+            const absl::StatusOr<bool> is_applied = applied_writes_.Contains(retry);
+            if (!is_applied.ok() || *is_applied) return done(is_applied.status());
+            retry.mutable_header()->mutable_ticket()->clear_retry_age_ns();
+            Propose(std::move(retry), std::move(done));
+          });
 }
 
 void Store::AskToRead(raft_cmdpb::RaftRequestHeader header, PermitDone done) {

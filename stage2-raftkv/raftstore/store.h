@@ -196,6 +196,8 @@ class Store {
 
   absl::Status LoadPeers();
   void Start();
+  // Proposes a raw write unless an earlier attempt of it is applied (extras/ticket_gate.h).
+  void ProposeRetry(raft_cmdpb::RaftCmdRequest retry, CommandDone done);
   void Post(Message message) { inbox_->Post(std::move(message)); }
   void BuildSnapshot(RegionId region, raft::PeerId peer);
   void Build(std::vector<Capture> captures);
@@ -251,6 +253,7 @@ class Store {
   const std::shared_ptr<DiskSpace> disk_space_;
   const std::shared_ptr<log::LogLimit> refusals_ = std::make_shared<log::LogLimit>();
   RegionViews views_;
+  AppliedWrites applied_writes_{environment_.clock};
   Applier applier_;
   RegionMap map_;
   StoreWatch watch_;

@@ -22,8 +22,10 @@
 // sent after A's timeout, A has passed first by rule 3. If W is from the same client, it has a
 // higher fence, so A has passed first by rule 2. That case holds even if a clock misses a pause.
 //
-// The gate does not recognize a retry. So a write whose answer is lost may take effect twice, both
-// times during its call. Writes without a ticket, such as those of TiKV's clients, are not checked.
+// So a write also takes effect only once. Before a retry, Store::Propose() commits an empty command
+// with the retry's ticket. That is a W for all earlier attempts: each is now applied, or never will
+// be, and AppliedWrites tells which. Writes without a ticket, as from TiKV's clients, are not
+// checked.
 //
 // Thread-safety: none.
 #pragma once

@@ -3,9 +3,7 @@
 #include <deque>
 #include <set>
 #include <utility>
-#include <vector>
 
-#include "common/client/attempt.h"
 #include "common/client/raw_client.h"
 #include "common/client/raw_status.h"
 #include "graders/check/linearizability.h"
@@ -26,9 +24,6 @@ class RawKeys final : public Workload {
       shift.AddClient(Concat("raw-", number), [this, number]() -> Shift::Step {
         ClientOptions options = cluster_.OptionsOfClient();
         options.batches_requests = cluster_.random().OneIn(3);
-        options.on_attempt = [this, number](const std::string&, const absl::Status& status) {
-          if (!status.ok() && MayHaveArrived(status)) AddLostAttempt(number);
-        };
         const std::shared_ptr<RawClient> client = RawClient::Open(options).value();
         return [this, client, number] {
           Rest(cluster_, std::chrono::milliseconds(300));
@@ -68,12 +63,6 @@ class RawKeys final : public Workload {
   }
 
  private:
-  // A Write is the running write of a client.
-  struct Write {
-    Operation* operation = nullptr;
-    std::vector<Operation*> repetitions = {};
-  };
-
   std::string KeyOf(uint64_t number) const {
     return Concat(prefix_, "shared/", cluster_.plan().shared_keys[number]);
   }
@@ -103,25 +92,13 @@ class RawKeys final : public Workload {
     }
     if (type == Operation::Type::kPut) sent.value = Concat("raw ", moment_);
     Operation& recorded = history_.emplace_back(sent);
-    writing_[number] = {&recorded};
     const absl::Status status =
         sent.value ? client.Put(sent.key, *sent.value) : client.Delete(sent.key);
-    const Write write = writing_.extract(number).mapped();
-    if (!status.ok() && write.repetitions.empty() && !MayHaveBeenWritten(status))
-      recorded.key.clear();
+    if (!status.ok() && !MayHaveBeenWritten(status)) recorded.key.clear();
     TKV_RETURN_IF_ERROR(status);
     recorded.returned = ++moment_;
-    for (Operation* repetition : write.repetitions) repetition->returned = moment_;
     cluster_.Note(Feature::kRawKeys);
     return absl::OkStatus();
-  }
-
-  // A write whose answer is lost may take effect once more, but not after its call has succeeded.
-  // Readers would hardly see more than two repetitions, and each one slows down the search.
-  void AddLostAttempt(int number) {
-    const auto write = writing_.find(number);
-    if (write == writing_.end() || write->second.repetitions.size() == 2) return;
-    write->second.repetitions.push_back(&history_.emplace_back(*write->second.operation));
   }
 
   Cluster& cluster_;
@@ -129,7 +106,6 @@ class RawKeys final : public Workload {
   Random random_ = cluster_.random().Fork();
   check::Moment moment_ = 0;
   std::deque<Operation> history_;  // A refused write has no key.
-  std::map<int, Write> writing_;   // by client
   std::set<uint64_t> counted_;
   std::map<std::string, check::Moment> excused_until_;  // by key
 };
