@@ -24,9 +24,9 @@ class ClusterBinding;
 struct ClientOptions {
   // The address is HOST:PORT, with brackets around an IPv6 address. For a cluster, separate the
   // addresses of its stores with commas. One address is enough while that store runs, because it
-  // names the others. The default finds a store or a scheduler on its default port.
+  // names the others. The default is the default address of a single store.
   // A client stays with the first cluster that answers. Other clusters count as unreachable.
-  std::string address = "127.0.0.1:20160,127.0.0.1:2379";
+  std::string address = "127.0.0.1:20160";
 
   // A cluster with TLS or with users needs credentials. Credentials::Load() creates them.
   std::shared_ptr<const Credentials> credentials = {};
