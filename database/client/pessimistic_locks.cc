@@ -203,6 +203,28 @@ class PessimisticLocks final : public HeldLocks {
     Release(services_.EndFromNow());
   }
 
+  asio::awaitable<absl::Status> RequireOneMoment() override {
+    uint64_t moment = 0;
+    for (const auto& [key, newest] : held_) moment = std::max(moment, newest.timestamp);
+    Keys older;
+    for (const auto& [key, newest] : held_) {
+      if (newest.timestamp < moment) older.push_back(key);
+    }
+    if (!end_.ok() || older.empty()) co_return absl::OkStatus();
+    const Snapshot snapshot(services_, moment, txn_.time_limit());
+    TKV_CO_ASSIGN_OR_RETURN(const auto values, co_await snapshot.GetMany(older));
+    for (const std::string& key : older) {
+      const auto found = values.find(key);
+      const std::optional<std::string>& seen = held_.at(key).value;
+      if (found == values.end() ? !seen : seen == found->second) continue;
+      end_ =
+          Conflict(key, Concat("transaction ", start_, " has lost the lock of key ", Quote(key)));
+      Release(services_.EndFromNow());
+      break;
+    }
+    co_return absl::OkStatus();
+  }
+
  private:
   // Newest is the state of a key when it was locked.
   struct Newest {

@@ -196,6 +196,14 @@ asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& tx
   co_return result;
 }
 
+asio::awaitable<absl::Status> Database::CallBody(Body& body, Transaction& txn) {
+  absl::Status result = co_await body(txn);
+  if (!result.ok() && txn.locks() != nullptr) {
+    TKV_CO_RETURN_IF_ERROR(co_await txn.locks()->RequireOneMoment());
+  }
+  co_return OwnError(std::move(result), txn);
+}
+
 absl::Status Database::OwnError(absl::Status result, const Transaction& txn) {
   // A serializable body that has seen both its snapshot and a newer value may have failed because
   // of data that never existed together. So it runs again.

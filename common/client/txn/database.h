@@ -154,6 +154,9 @@ class Database {
   // Returns the result of a body, or OK if GetForUpdate() has aborted `txn`. Commit() reports that.
   // The course has no pessimistic locks, so the exercise does not need this.
   static absl::Status OwnError(absl::Status result, const Transaction& txn);
+  // Calls `body`, and returns OwnError(). If the body has failed after the loss of a lock has shown
+  // it values of different moments, this aborts `txn`. The exercise does not need this, either.
+  static asio::awaitable<absl::Status> CallBody(Body& body, Transaction& txn);
 
   // The cluster and the executor of Open(). Null if the caller provides them.
   struct Owned;

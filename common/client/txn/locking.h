@@ -50,6 +50,9 @@ class HeldLocks {
   virtual void Mark(kvrpcpb::Mutation& mutation) const = 0;
   // Aborts the transaction if it has locked `key`, and the key had changed since the snapshot.
   virtual void RequireUnchanged(const std::string& /*key*/) {}
+  // Aborts the transaction unless its locked keys have had their values all at one moment.
+  // Errors: those of a read.
+  virtual asio::awaitable<absl::Status> RequireOneMoment() { co_return absl::OkStatus(); }
 };
 
 // RecordedReads are the keys and ranges that a serializable transaction has read.

@@ -10,7 +10,7 @@ asio::awaitable<absl::StatusOr<uint64_t>> Database::Run(Body body) {
   Retries retries(services_);
   while (true) {
     TKV_CO_ASSIGN_OR_RETURN(const auto txn, co_await BeginAttemptOf(retries));
-    TKV_CO_RETURN_IF_ERROR(OwnError(co_await body(*txn), *txn));
+    TKV_CO_RETURN_IF_ERROR(co_await CallBody(body, *txn));
     absl::StatusOr<uint64_t> result = co_await Commit(*txn, retries);
     if (!absl::IsAborted(result.status())) co_return result;
     if (!co_await retries.Wait(result.status())) co_return result;

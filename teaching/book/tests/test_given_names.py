@@ -18,7 +18,7 @@ NAME = re.compile(r"\w+(?=\()|\b(?:k?[A-Z][a-z]\w*|\w+_)\b|(?<=[.>])\w+")
 # Our solutions call these, but a student's need not.
 NOT_NEEDED = {
     *("Concat", "MessageOf", "NameOf", "Quote"),  # They make the texts of errors.
-    *("BeginAttemptOf", "OwnError"),  # They serve features of the product.
+    *("BeginAttemptOf", "CallBody"),  # They serve features of the product.
     "OkStatus",  # Stage 1 has introduced it.
 }
 
