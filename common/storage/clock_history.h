@@ -17,6 +17,11 @@ inline constexpr int64_t kUsualLeadMaxMs = 10'000;
 // While timestamps are further ahead than that, they run slow by one part in this many.
 inline constexpr int64_t kFarLeadSlowness = 100;
 
+// Returns the date at which the timestamps of a cluster began, or 0 if it is unknown.
+inline int64_t BeginningMs(const schedulerpb::ClockHistory& history) {
+  return !history.jumps().empty() && history.jumps(0).from_ms() == 0 ? history.jumps(0).to_ms() : 0;
+}
+
 // Adds `period`, and joins it with those that it overlaps. If there are too many, joins the oldest
 // two, so that no period is ever forgotten.
 inline void AddClockPeriod(schedulerpb::ClockHistory& history, const ClockPeriod& period) {

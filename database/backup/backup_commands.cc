@@ -106,7 +106,7 @@ absl::StatusOr<backup::Manifest> BackUpToFolder(Session& session, const Argument
   }
   TransferRun run(session, "backup");
   TKV_ASSIGN_OR_RETURN(const backup::Transfer transfer, run.Open());
-  if (transfer.cluster.has_transactions()) TKV_RETURN_IF_ERROR(CheckNoUnfinishedRestore(session));
+  TKV_RETURN_IF_ERROR(CheckNoUnfinishedRestore(session));
   request.has_raw_records = !arguments.without.raw_keys;
   if (!request.moment.empty() && request.has_raw_records && transfer.cluster.has_transactions()) {
     TKV_RETURN_IF_ERROR(CheckHasNoRawKeys(session));

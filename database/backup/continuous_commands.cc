@@ -31,7 +31,8 @@ absl::StatusOr<uint64_t> ChooseMoment(const backup::Catalog& catalog, const std:
     return period.last;
   }
   // After a gap, the newest moment may show a cluster that was emptied, or is half restored.
-  if (spans.size() == 1 && spans[0].last == catalog.end()) return spans[0].last;
+  if (spans.size() == 1 && spans[0].last == catalog.end() && !catalog.segments.empty())
+    return spans[0].last;
   return InvalidArgument("the backup has a gap, so choose the moment with --at, or write --at ",
                          "latest; ", backup::CoverageText(catalog));
 }

@@ -321,6 +321,15 @@ TEST_F(ContinuousBackup, NoticesEachMissingPieceExceptTheLast) {
   }
 }
 
+TEST_F(ContinuousBackup, NoticesTheLossOfAllChanges) {
+  Follow(1);
+  ASSERT_EQ(CountProblems(), 0u);
+  for (const Segment& segment : List().segments) {
+    ASSERT_TRUE(disk_.Remove(identity_.PathOf(segment)).ok());
+  }
+  EXPECT_EQ(CountProblems(), 1u);
+}
+
 TEST_F(ContinuousBackup, NoticesEachChangedByteOfASegment) {
   Follow(2);
   const std::string path = identity_.PathOf({now_ - kHour, now_});

@@ -14,6 +14,7 @@
 #include "common/client/raw_mode.h"
 #include "common/client/txn/blocking.h"
 #include "common/client/txn/grpc_cluster.h"
+#include "common/storage/clock_history.h"
 #include "common/storage/timestamp.h"
 #include "common/storage/txn_records.h"
 #include "database/backup/ingester.h"
@@ -204,12 +205,9 @@ absl::Status RemoteCluster::CheckHistory(uint64_t timestamp) {
   const auto listed = AskHistory("/rangepb.History/ListDeletions");
   if (absl::IsUnimplemented(listed.status())) return absl::OkStatus();
   TKV_RETURN_IF_ERROR(listed.status());
-  // A replacement may have the id of a lost cluster, and would find no keys at its timestamps. The
-  // first jump of the timestamps is from 0 to the moment at which a cluster began.
+  // A replacement may have the id of a lost cluster, and would find no keys at its timestamps.
   TKV_ASSIGN_OR_RETURN(const Timeline timeline, ReadTimeline(options_, *options_.clock, timestamp));
-  const auto& jumps = timeline.clocks.jumps();
-  if (has_transactions() && !jumps.empty() && jumps[0].from_ms() == 0 &&
-      std::cmp_less(timestamp >> kLogicalBits, jumps[0].to_ms())) {
+  if (std::cmp_less(timestamp >> kLogicalBits, BeginningMs(timeline.clocks))) {
     return absl::OutOfRangeError(
         Concat("the backup is of ", DateText(timestamp),
                ", when this cluster did not exist yet; choose a new folder, or a later time"));
@@ -218,6 +216,10 @@ absl::Status RemoteCluster::CheckHistory(uint64_t timestamp) {
 }
 
 absl::Status RemoteCluster::MarkUnfinishedRestore(bool is_unfinished) {
+  if (!has_transactions()) {
+    TKV_RETURN_IF_ERROR(is_unfinished ? raw_->Put(ranges::kRestoreKey, "", ColumnFamily::kLock)
+                                      : raw_->Delete(ranges::kRestoreKey, ColumnFamily::kLock));
+  }
   rangepb::BarrierRequest request;
   request.set_name(ranges::kRestoreMark);
   request.set_timestamp(ranges::kMarkOffset);
@@ -358,6 +360,8 @@ absl::StatusOr<Page> RemoteCluster::ReadRawKeys(const Position& start, uint32_t 
     page.records.push_back({{start.family, std::move(pair.key)}, std::move(pair.value)});
   }
   page.next = page.records.back().position.Next();
+  const Position mark = {ColumnFamily::kLock, ranges::kRestoreKey};
+  std::erase_if(page.records, [&](const Record& record) { return record.position == mark; });
   if (has_expiries_) TKV_RETURN_IF_ERROR(AddExpiries(page.records));
   return page;
 }

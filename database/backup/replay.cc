@@ -148,6 +148,9 @@ std::vector<absl::Status> FindMissingPieces(const Catalog& catalog) {
   }
   if (!errors.empty()) return errors;
   if (catalog.fulls.empty()) return {DataLoss(catalog.folder, " has no finished full backup")};
+  // Even a new backup has a segment, which is the gap before its beginning.
+  if (catalog.segments.empty())
+    return {DataLoss(catalog.folder, " has lost all folders changes-*")};
   for (const Span& span : catalog.Spans()) {
     const bool has_older_changes = std::ranges::any_of(
         catalog.segments,

@@ -18,11 +18,14 @@ absl::Status CheckBase(const Transfer& transfer, const Chain& chain) {
   if (chain.empty()) return absl::OkStatus();
   const std::string& folder = chain.front().folder;
   const Manifest& base = chain.front().manifest;
-  if (base.cluster_id != transfer.cluster.id() ||
+  // The replacement of a lost cluster may have its id. A break in the history does no harm here.
+  const absl::Status history = transfer.cluster.CheckHistory(base.encoding.timestamp);
+  if (base.cluster_id != transfer.cluster.id() || absl::IsOutOfRange(history) ||
       base.encoding.has_transactions != transfer.cluster.has_transactions()) {
     return FailedPrecondition(
         "the base ", folder, " is a backup of another cluster; leave out --base for a full backup");
   }
+  if (!absl::IsFailedPrecondition(history)) TKV_RETURN_IF_ERROR(history);
   if (chain.size() == kChainLengthMax) {
     return FailedPrecondition("the base ", folder, " ends a chain of ", kChainLengthMax,
                               " backups, which is the limit; choose an older base, or none");

@@ -70,8 +70,7 @@ absl::Status CheckDumpIsComplete(const Arguments& arguments, const KeySpan& rang
 absl::Status CheckDumpOfCluster(Session& session, const Arguments& arguments,
                                 const KeySpan& range) {
   TKV_ASSIGN_OR_RETURN(const bool has_transactions, session.HasTransactions());
-  // Without transactions, a dump must also work while the scheduler is down.
-  if (has_transactions) TKV_RETURN_IF_ERROR(CheckNoUnfinishedRestore(session));
+  TKV_RETURN_IF_ERROR(CheckNoUnfinishedRestore(session));
   ClientOptions options = session.options;
   options.clock = &session.clock;
   return CheckDumpIsComplete(arguments, range, has_transactions,

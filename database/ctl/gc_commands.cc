@@ -32,6 +32,12 @@ absl::StatusOr<Response> AskHistory(const Session& session, const char* name, Re
   return response;
 }
 
+absl::StatusOr<bool> HasRestoreKey(const Session& session) {
+  TKV_ASSIGN_OR_RETURN(const auto mark,
+                       session.client.Get(ranges::kRestoreKey, ColumnFamily::kLock));
+  return mark.has_value();
+}
+
 // Returns the state with all holds, the oldest one first.
 absl::StatusOr<rangepb::GetGCStateResponse::State> ReadHolds(const Session& session) {
   TKV_ASSIGN_OR_RETURN(auto response, AskHistory<rangepb::GetGCStateResponse>(
@@ -160,7 +166,12 @@ ExitCode RunGcHold(Session& session, const Arguments& arguments) {
 
 ExitCode RunGcRelease(Session& session, const Arguments& arguments) {
   if (arguments.key == ranges::kRestoreMark) {  // Clusters without versions have this hold, too.
-    const absl::Status status = ChangeHold(session, "DeleteGCBarrier", arguments, 0).status();
+    absl::Status status = ChangeHold(session, "DeleteGCBarrier", arguments, 0).status();
+    const absl::StatusOr<bool> has_transactions = session.HasTransactions();
+    if (!has_transactions.value_or(true) && !absl::IsUnavailable(status)) {
+      status = session.client.Delete(ranges::kRestoreKey, ColumnFamily::kLock);
+    }
+    status.Update(has_transactions.status());
     if (!status.ok()) return session.Fail(status);
     session.json ? session.PrintJson({{"ok", true}}) : void(session.out << "ok\n");
     return ExitCode::kOk;
@@ -197,8 +208,10 @@ absl::StatusOr<bool> HasUnfinishedRestore(const Session& session) {
   return std::ranges::contains(state->barriers(), ranges::kRestoreMark, &rangepb::Barrier::name);
 }
 
-absl::Status CheckNoUnfinishedRestore(const Session& session) {
-  TKV_ASSIGN_OR_RETURN(const bool is_unfinished, HasUnfinishedRestore(session));
+absl::Status CheckNoUnfinishedRestore(Session& session) {
+  TKV_ASSIGN_OR_RETURN(const bool has_transactions, session.HasTransactions());
+  TKV_ASSIGN_OR_RETURN(const bool is_unfinished,
+                       has_transactions ? HasUnfinishedRestore(session) : HasRestoreKey(session));
   if (!is_unfinished) return absl::OkStatus();
   return FailedPrecondition(
       "a restore is unfinished, so the cluster lacks keys; finish it with restore --resume, or "

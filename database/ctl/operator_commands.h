@@ -71,7 +71,7 @@ ExitCode RunGcRun(Session& session, const Arguments& arguments);
 // Returns whether a restore is running, or has been interrupted.
 absl::StatusOr<bool> HasUnfinishedRestore(const Session& session);
 // Returns an error in that case, because a copy of the cluster would lack keys.
-absl::Status CheckNoUnfinishedRestore(const Session& session);
+absl::Status CheckNoUnfinishedRestore(Session& session);
 // Returns a sentence about the named hold that keeps the safe point from rising, or "".
 std::string DescribeBlockingHold(const Session& session);
 // Returns a sentence about each continuous backup that is behind, or whose full backups keep

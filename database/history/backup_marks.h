@@ -27,6 +27,9 @@ inline constexpr std::string_view kRawKeysSuffix = "/raw-keys";
 // A restore sets a hold of this name at kMarkOffset before its first write, and ends it after its
 // last one. So the doctor knows that the cluster has only a part of a backup.
 inline constexpr char kRestoreMark[] = "unfinished-restore";
+// A cluster without transactions may have no scheduler, so it also gets this key in the column
+// family "lock".
+inline constexpr char kRestoreKey[] = "tinykv/unfinished-restore";
 
 struct BackupMark {
   std::string backup;  // the name of the backup, and of its other hold

@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "common/base/address.h"
 #include "common/env/coroutine.h"
+#include "common/storage/clock_history.h"
 #include "common/storage/timestamp.h"
 #include "database/history/deleted_ranges.h"
 #include "database/history/holds.h"
@@ -84,8 +85,7 @@ Answer<DeletionResponse> NoteRestore(Leadership& leadership, const DeletionReque
   TKV_CO_ASSIGN_OR_RETURN(auto all, ParseDeletions(leadership.records().deleted_ranges));
   all.set_restored_at(std::max(all.restored_at(), ToNumber(now)));
   // A backup has no past. So before the cluster's own history, a reader would find no keys.
-  const auto& jumps = leadership.records().clock_history.jumps();
-  const int64_t created_ms = !jumps.empty() && jumps[0].from_ms() == 0 ? jumps[0].to_ms() : 0;
+  const int64_t created_ms = BeginningMs(leadership.records().clock_history);
   rangepb::DeletedRange all_keys;
   all_keys.set_cause(rangepb::DeletedRange::Restore);
   all_keys.set_timestamp(request.has_range() ? ToNumber(now)

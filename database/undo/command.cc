@@ -76,7 +76,6 @@ class UndoDialog {
     }));
     Say(RangeText(), ": ", report.TotalsText(),
         after == 0 ? "" : " since " + MomentText(after, timeline_), '\n');
-    NoteGap(after, "some are missing here");
     const size_t shown = report.Print(history_.now(), arguments_.only_deletions);
     Say(shown > 0 ? "To see what an undo would do, repeat the command with --from and --to.\n"
                     "A period also has the good changes that came just before or after a mistake. "
@@ -86,7 +85,7 @@ class UndoDialog {
     if (after == history_.horizon() && after != 0 && arguments_.directory.empty()) {
       Say("Older changes can be undone only from a continuous backup, with --backup FOLDER.\n");
     }
-    return absl::OkStatus();
+    return CheckNoGap(after, "some are missing here");
   }
 
   // Returns false if the user has not said yes.
@@ -97,16 +96,18 @@ class UndoDialog {
     undo::Undo undo(history_, request);
     TKV_ASSIGN_OR_RETURN(const undo::Plan plan,
                          undo.Preview([this](const undo::Item& item) { ShowItem(item); }));
-    NoteGap(request.after, "a later write in that gap is noticed only if it has changed the value");
+    const absl::Status gap = CheckNoGap(
+        request.after, "the undo also reverts a write in that gap that has kept the wrong value");
+    if (!gap.ok()) Note(MessageOf(gap));
     PrintPlan(request, plan);
     session_.out.flush();
-    if (arguments_.is_dry_run) return true;
-    if (plan.writes > 0) {
+    if (plan.writes > 0 && !arguments_.is_dry_run) {
       TKV_ASSIGN_OR_RETURN(const bool is_wanted, Confirm(session_, arguments_));
       if (!is_wanted) return false;
     }
-    TKV_RETURN_IF_ERROR(Apply(undo, request, plan));
-    return true;
+    if (!arguments_.is_dry_run) TKV_RETURN_IF_ERROR(Apply(undo, request, plan));
+    if (gap.ok() || request.overwrites) return true;
+    return FailedPrecondition("the changes have a gap, so check the keys of this undo");
   }
 
  private:
@@ -130,10 +131,10 @@ class UndoDialog {
     return is_one_key ? "For all keys that begin with this one, add --prefix.\n" : "";
   }
 
-  void NoteGap(uint64_t after, const char* effect) {
-    if (const std::optional<uint64_t> gap = history_.FindGap(after)) {
-      Note("the changes have a gap after ", DateText(*gap), ", so ", effect);
-    }
+  absl::Status CheckNoGap(uint64_t after, const char* effect) const {
+    const std::optional<uint64_t> gap = history_.FindGap(after);
+    if (!gap) return absl::OkStatus();
+    return FailedPrecondition("the changes have a gap after ", DateText(*gap), ", so ", effect);
   }
 
   // Returns the command that reverts the commits of this range between two timestamps.

@@ -172,6 +172,7 @@ class BackupTest(BackupSteps):
         self.must("put", "order/1", "pen")
         of_orders = ("dump", "orders.tsv", "--start", "order/", "--prefix")
         self.must(*of_orders)
+        self.must("backup", "--to", "whole")
         (self.root / "ctl.sync").write_text("500")
         slow = ["env", f"LD_PRELOAD={self.root}/faults.so", f"FAULTS={self.root}/ctl"]
         words = self.ctl.command("backup", "--to", "part")
@@ -180,6 +181,7 @@ class BackupTest(BackupSteps):
             backup.kill()
         self.replace_cluster(1)
         self.assert_refused("when this cluster did not exist yet", "backup", "--to", "part")
+        self.assert_refused("of another cluster", "backup", "--to", "more", "--base", "whole")
         self.assert_refused("is unfinished", "restore", "part")
         self.assert_refused("there are no keys to dump", *of_orders)
         self.assertEqual((self.root / "orders.tsv").read_text(), "order/1\tpen\n")
@@ -253,6 +255,9 @@ class BackupTest(BackupSteps):
         self.assert_refused("the backup has raw keys", "restore", "more")
         self.replace_cluster(1, stage=3)
         self.split("f")
+        self.must("put", "tinykv/unfinished-restore", "", "--cf", "lock")  # as a restore does first
+        self.assert_refused("a restore is unfinished", *dump, "default")
+        self.assert_refused("a restore is unfinished", "backup", "--to", "part")
         self.must("restore", "more")
         self.assertEqual({cf: self.must(*dump, cf) for cf in dumps}, dumps)
         self.assertAlmostEqual(self.objects("ttl", "lease")[0]["ttl_seconds"], 3300, delta=302)

@@ -221,8 +221,9 @@ class ContinuousTest(UndoTest):
         self.collect()
         self.start_backup()
         self.assertIn("then a gap: the cluster has deleted", self.must("verify-backup", "backup"))
-        self.undo("--from", first, "--to", last, "--backup", "backup")
-        self.assertIn("have a gap", self.last.stderr)
+        undo = ("undo", "user/", "--prefix", "--backup", "backup")
+        self.assert_refused("some are missing here", *undo)
+        self.assert_refused("check the keys", *undo, "--from", first, "--to", last, "--yes")
         self.assertEqual(self.data(), {"a": "1", "user/a": "old", "user/b": "good"})
 
     def test_a_missing_segment_is_found(self):

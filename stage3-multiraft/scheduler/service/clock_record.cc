@@ -30,7 +30,8 @@ int64_t BeginOfLead(const schedulerpb::ClockHistory& history, const Reservation&
 bool NoteReservation(schedulerpb::ClockHistory& history, const Reservation& reservation) {
   const bool has_jumped = reservation.timestamp_ms - reservation.old_bound_ms > kUsualLeadMaxMs;
   if (has_jumped) {
-    if (history.jumps_size() >= kJumpsMax) history.mutable_jumps()->DeleteSubrange(0, 1);
+    const int oldest = BeginningMs(history) == 0 ? 0 : 1;  // The beginning stays for good.
+    if (history.jumps_size() >= kJumpsMax) history.mutable_jumps()->DeleteSubrange(oldest, 1);
     schedulerpb::ClockHistory::Jump& jump = *history.add_jumps();
     jump.set_from_ms(reservation.old_bound_ms);
     jump.set_to_ms(reservation.timestamp_ms);

@@ -59,6 +59,7 @@ TEST_F(ClockRecord, IsBoundedAndForgetsNoPeriod) {
     Reserve(kStartMs + hour * kHourMs + 1000, 2000);
   }
   EXPECT_EQ(history_.jumps_size(), 32);
+  EXPECT_EQ(BeginningMs(history_), kStartMs);
   ASSERT_EQ(history_.periods_size(), 256);
   EXPECT_EQ(history_.periods(0).first_ms(), kStartMs + kHourMs + 1000);
   EXPECT_EQ(history_.periods(0).last_ms(), kStartMs + 745 * kHourMs + 6000);
