@@ -58,6 +58,7 @@ class Run {
       Found("key ", Quote(*key), " has changed although no client has written it");
     }
     Reach("commit a transaction", [this] { return WriteInEachShift(); });
+    Reach("finish long reads", [this] { return CheckLongReads(cluster_); });
     if (plan_.Has(Feature::kSerializable)) {
       Reach("commit a slow serializable transaction",
             [this] { return CheckNoStarvation(cluster_); });
