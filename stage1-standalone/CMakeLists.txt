@@ -3,9 +3,8 @@ tinykv_library(stage1_storage
   SOURCES group_commit.cc standalone_storage.cc
   DEPENDS common_storage lsm)
 
-tinykv_library(stage1_raw
-  SOURCES raw_handlers.cc raw_server.cc
-  DEPENDS common_storage common_server)
+tinykv_library(stage1_handlers SOURCES raw_handlers.cc raw_keys.cc DEPENDS common_storage)
+tinykv_library(stage1_raw SOURCES raw_server.cc DEPENDS stage1_handlers common_server)
 
 tinykv_library(stage1_engine
   SOURCES server_engine.cc

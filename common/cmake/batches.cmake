@@ -31,6 +31,7 @@ tinykv_large_batch(database_hot_batch tikv_txn database_locks)
 tinykv_large_batch(database_store_batch database_async database_history database_leases database_large_data
   database_raw_keys database_store)
 tinykv_large_batch(backup_batch ctl_backup ctl_undo ctl_sorted_load)
+tinykv_large_batch(raft_log_batch drawn_steps raft_log_task)
 tinykv_large_batch(raft_tasks_batch raft_world stage2a_tasks)
 tinykv_large_batch(store_process_batch store_process leader_faults)
 tinykv_large_batch(scheduler_tasks_batch scheduler_world stage3c_tasks)

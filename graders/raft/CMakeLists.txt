@@ -1,7 +1,8 @@
+tinykv_library(drawn_steps SOURCES drawn_steps.cc DEPENDS grader_task stage2_raft)
+
 # raft_world simulates a Raft group, with faults, invariants, scripts and exhaustive search.
 tinykv_library(raft_world
   SOURCES
-    drawn_steps.cc
     isolated.cc
     leader_watch.cc
     lone_member.cc
@@ -24,7 +25,7 @@ tinykv_library(raft_world
     step_watch_effects.cc
     transfer_watch.cc
     world_faults.cc
-  DEPENDS grader_task sim trace_page stage2_raft stage2_raft_wire)
+  DEPENDS drawn_steps sim trace_page stage2_raft_wire)
 tinykv_embed(raft_world FUNCTION RaftScriptFiles FILES
   scripts/election/a-vote-counts-once.txt
   scripts/election/campaign-while-leader.txt
