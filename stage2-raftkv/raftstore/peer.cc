@@ -192,7 +192,7 @@ void Peer::TickRejoin() {
 }
 
 void Peer::AskToRead(Read read) {
-  if (IsLeader()) Wake();
+  if (IsLeader()) NoteRead();
   if (const absl::Status status = CheckHeader(read.header); !status.ok()) return read.done(status);
   if (region_.has_merge()) return read.done(CheckNotFrozen(region_));
   // Raft refuses the read if this peer loses the leadership before it is confirmed. So it can only

@@ -167,6 +167,8 @@ class Peer {
   // ---- peer_sleep.cc ----
   // Checks whether the region was written or read since the last tick.
   void NoteUse();
+  // Wakes this peer for as long as a read does.
+  void NoteRead();
   // Returns whether the region was neither written nor read for a while.
   bool IsIdle() const;
   // Returns whether all members have the whole log, perhaps except for those on silent stores.
@@ -257,8 +259,9 @@ class Peer {
   // Peers that have sent a message, but are not members as far as this peer knows.
   std::map<raft::PeerId, metapb::Peer> strangers_;
   uint64_t tick_ = 0;
-  raft::Index last_entry_ = 0;  // the last entry of the log at the last tick
-  uint64_t last_use_tick_ = 0;  // when the region was last written or read
+  raft::Index last_entry_ = 0;   // the last entry of the log at the last tick
+  uint64_t last_use_tick_ = 0;   // when the region was last written or read
+  uint64_t last_read_tick_ = 0;  // only with StoreOptions::read_idle_ticks
   std::optional<uint64_t> asleep_since_;
   uint64_t campaign_tick_ = 0;  // This peer campaigns at this tick, if it hears no leader.
 

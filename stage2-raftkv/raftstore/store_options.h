@@ -50,6 +50,9 @@ struct StoreOptions {
   // If true, a member of a new cluster rejoins (rejoin.h) if it finds that the others have already
   // held an election. It cannot tell whether it is late, or has lost its disk.
   bool late_members_rejoin = false;
+  // If this is not 0, a read keeps a region awake for so many ticks instead of idle_ticks. So a
+  // pass over all regions, such as a garbage collection, costs each of them only a few heartbeats.
+  uint32_t read_idle_ticks = 0;
   // A store with a stand-in works for so many ticks of one write of its log, and its followers
   // accept so many bytes of entries meanwhile (extras/overlapped_write.h).
   uint32_t write_ticks_max = 40;

@@ -55,9 +55,6 @@ constexpr Duration kPromiseMax = std::chrono::milliseconds(900);
 // A leader that commits nothing steps down after this time. Its health checks try a handover first.
 constexpr uint64_t kStuckMillisMax = 12'000;
 
-// A store falls silent if a write of its log takes longer than this, so others replace its leaders.
-constexpr uint64_t kWriteMillisMax = 4000;
-
 // If stores may join a cluster, its first region has at most this many peers.
 constexpr size_t kReplicas = 3;
 
@@ -104,12 +101,13 @@ raftstore::StoreOptions OptionsOf(const ServerConfig& config, bool has_many_regi
   options.promise_max = kPromiseMax;
   options.stuck_ticks_max = static_cast<uint32_t>(
       std::max(2 * config.raft.election_ticks, kStuckMillisMax / config.raft.tick_ms));
-  options.write_ticks_max = static_cast<uint32_t>(kWriteMillisMax / config.raft.tick_ms);
+  options.write_ticks_max = static_cast<uint32_t>(raftstore::kWriteTimeMax / options.tick_interval);
   // With cluster.bootstrap, all other members have said that the cluster is new.
   options.late_members_rejoin = config.cluster.is_new || !config.cluster.bootstrap;
   options.log.entries_max = config.raft.log_entries_max;
   options.command_bytes_max = config.limits.message_bytes - kRaftMessageOverheadBytes;
   options.idle_regions_sleep = has_many_regions;
+  options.read_idle_ticks = options.raft.heartbeat_ticks + 1;
   const ServerConfig::Shares& shares = config.shares;
   options.log.store_bytes_max = std::min(options.log.store_bytes_max, shares.raft_log_bytes);
   options.apply_backlog_bytes_max = std::min(options.apply_backlog_bytes_max, shares.queue_bytes);

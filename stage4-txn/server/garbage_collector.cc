@@ -48,7 +48,7 @@ void GarbageCollector::Work(Executor& thread) {
   }
   if (!stop_.stop_requested()) monitor_.Report(kGarbageJob, status);
   // The stores look at different moments, so that usually only one of them begins.
-  const Duration longest = std::min<Duration>(keep_ / 10, std::chrono::minutes(1));
+  const Duration longest = std::min<Duration>(keep_ / 10, std::chrono::seconds(30));
   const auto pause = Duration(random_.Between(longest.count() / 2, longest.count()));
   thread.PostAfter(pause, [this, &thread] { Work(thread); });
 }
@@ -57,7 +57,9 @@ asio::awaitable<absl::Status> GarbageCollector::CollectIfNecessary() {
   TKV_CO_ASSIGN_OR_RETURN(const uint64_t oldest, co_await database_.OldestTimestamp());
   // A restart may have interrupted the last round. In the manual mode, no next one may ever come.
   if (!collected_) collected_ = is_manual_ ? 0 : oldest;
-  if (is_unfinished_ || oldest > std::max(*collected_, calls_.collected())) {
+  // A safe point that is new since the last look belongs to a round that may still come here.
+  const uint64_t due = is_manual_ ? oldest : std::exchange(seen_, oldest);
+  if (is_unfinished_ || due > std::max(*collected_, calls_.collected())) {
     TKV_CO_RETURN_IF_ERROR(co_await Collect(oldest));
   }
   if (is_manual_ || !may_raise_()) co_return absl::OkStatus();

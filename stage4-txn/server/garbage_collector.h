@@ -55,6 +55,7 @@ class GarbageCollector {
   const std::function<bool()> may_raise_;
   Random random_;
   bool is_unfinished_ = false;  // The last round has failed, so the next one does not wait.
+  uint64_t seen_ = 0;           // the safe point at the last look
   // The safe point of the last round of this store, or the one that it found at its start.
   std::optional<uint64_t> collected_;
   std::stop_source stop_;

@@ -74,20 +74,37 @@ asio::awaitable<absl::StatusOr<kvrpcpb::GCResponse>> VerifiedCalls::CollectGarba
   if (wanted > collected_) {
     // One search is enough only below the safe point, where no new locks can appear.
     TKV_CO_RETURN_IF_ERROR(co_await handlers_.CheckSafePoint(wanted));
-    // In a large cluster, the caller repeats its request long before the search has ended.
-    const std::shared_ptr<const uint64_t> search = BeginSearch(wanted);
-    if (search == nullptr) co_return ServerIsBusy("the store is searching for old locks");
-    const auto is_any = [](const kvrpcpb::LockInfo&) { return true; };
-    TKV_CO_ASSIGN_OR_RETURN(const auto left, co_await FindLock(wanted, is_any));
-    if (left) {
-      co_return FailedPrecondition("transaction ", left->lock_version(), " still locks key ",
-                                   Quote(left->key()), "; first resolve all locks up to ", wanted);
-    }
+    auto check = request.start_key().empty() ? CheckNoLocks(wanted) : AskFirstRegion(wanted);
+    TKV_CO_RETURN_IF_ERROR(co_await std::move(check));
     uint64_t known = collected_;
     while (known < wanted && !collected_.compare_exchange_weak(known, wanted)) {
     }
   }
+  if (request.only_checks()) co_return kvrpcpb::GCResponse();
   co_return co_await delete_versions_(request);
+}
+
+asio::awaitable<absl::Status> VerifiedCalls::CheckNoLocks(uint64_t safe_point) {
+  // In a large cluster, the caller repeats its request long before the search has ended.
+  const std::shared_ptr<const uint64_t> search = BeginSearch(safe_point);
+  if (search == nullptr) co_return ServerIsBusy("the store is searching for old locks");
+  const auto is_any = [](const kvrpcpb::LockInfo&) { return true; };
+  TKV_CO_ASSIGN_OR_RETURN(const auto left, co_await FindLock(safe_point, is_any));
+  if (!left) co_return absl::OkStatus();
+  co_return FailedPrecondition("transaction ", left->lock_version(), " still locks key ",
+                               Quote(left->key()), "; first resolve all locks up to ", safe_point);
+}
+
+// A collection begins at the first region, so its leader has usually searched already. A store that
+// does not know `only_checks` makes the same check, and then repeats a deletion.
+asio::awaitable<absl::Status> VerifiedCalls::AskFirstRegion(uint64_t safe_point) {
+  kvrpcpb::GCRequest question;
+  question.set_safe_point(safe_point);
+  question.set_only_checks(true);
+  const KeySpan first(question.start_key());
+  const auto answer = co_await cluster_.Call(first, question);
+  if (answer.ok() && !answer->has_error()) co_return absl::OkStatus();
+  co_return co_await CheckNoLocks(safe_point);
 }
 
 std::shared_ptr<const uint64_t> VerifiedCalls::BeginSearch(uint64_t safe_point) {

@@ -66,6 +66,11 @@ class VerifiedCalls {
   enum class Trace { kNone, kPessimisticLock, kLockOrRecord };
   using IsWanted = absl::FunctionRef<bool(const kvrpcpb::LockInfo& lock)>;
 
+  // Returns OK if no region has a lock up to `safe_point`. Errors: see CollectGarbage().
+  asio::awaitable<absl::Status> CheckNoLocks(uint64_t safe_point);
+  // Does the same, but searches only if the leader of the first region cannot confirm it. So one
+  // search serves all stores.
+  asio::awaitable<absl::Status> AskFirstRegion(uint64_t safe_point);
   // Marks a search for locks up to `safe_point` as running, until the result is destroyed. Returns
   // null if a running search covers these locks.
   std::shared_ptr<const uint64_t> BeginSearch(uint64_t safe_point);

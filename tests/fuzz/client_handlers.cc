@@ -77,6 +77,9 @@ asio::awaitable<absl::StatusOr<TxnResponse>> ClientHandlers::Send(KeySpan /*keys
   if (const auto* resolve = std::get_if<kvrpcpb::ResolveLockRequest>(&request)) {
     co_return co_await txn_.CheckAndResolveLock(*resolve);
   }
+  if (const auto* collect = std::get_if<kvrpcpb::GCRequest>(&request)) {
+    co_return co_await verified_.CollectGarbage(*collect);
+  }
   co_return co_await txn_.KvScanLock(std::get<kvrpcpb::ScanLockRequest>(request));
 }
 

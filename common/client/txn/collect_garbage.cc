@@ -59,7 +59,7 @@ asio::awaitable<absl::Status> RemoveLocks(Services& services, uint64_t safe_poin
   co_return absl::OkStatus();
 }
 
-// Before its first deletion, a store searches all regions for locks. This takes about as long as
+// Before the first deletion, a store searches all regions for locks. This takes about as long as
 // our own search, which is `search_time`. In a large cluster, that exceeds the deadline of a call.
 asio::awaitable<absl::StatusOr<kvrpcpb::GCResponse>> DeleteInRegion(Services& services,
                                                                     kvrpcpb::GCRequest request,

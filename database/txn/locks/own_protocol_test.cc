@@ -20,8 +20,13 @@ class OneStore final : public Cluster {
   void SlowDown(Executor& executor) { executor_ = &executor; }
   int searches() const { return searches_; }
 
+  VerifiedCalls* first_leader = nullptr;  // It gets the requests to collect garbage.
+
  private:
   asio::awaitable<absl::StatusOr<TxnResponse>> Send(KeySpan, TxnRequest request) override {
+    if (const auto* collect = std::get_if<kvrpcpb::GCRequest>(&request)) {
+      co_return co_await first_leader->CollectGarbage(*collect);
+    }
     ++searches_;
     if (executor_ != nullptr) co_await SleepFor(*executor_, std::chrono::milliseconds(10));
     const auto& search = std::get<kvrpcpb::ScanLockRequest>(request);
@@ -243,6 +248,24 @@ TEST_F(OwnProtocol, RepeatedRequestsToCollectGarbageShareOneSearch) {
     Pass(20);
     EXPECT_HAS(*refused, "still locks");
   }
+}
+
+TEST_F(OwnProtocol, AllStoresShareTheSearchOfTheFirstLeader) {
+  OneStore cluster(*store_, timestamp_);
+  VerifiedCalls first(storage_, *store_, cluster);
+  cluster.first_leader = &first;
+  const auto collect_at_new_store = [&](const std::string& safe_point) {
+    VerifiedCalls other(storage_, *store_, cluster);
+    const VerifiedCalls::Collector collect =
+        std::bind_front(&VerifiedCalls::CollectGarbage, &other);
+    return Call(collect, "start_key: 'm' safe_point: " + safe_point);
+  };
+  safe_point_ = 20;
+  for (int store = 0; store < 3; ++store) EXPECT_EQ(collect_at_new_store("10"), "");
+  EXPECT_EQ(cluster.searches(), 1);
+  ASSERT_EQ(Put("a", 30), "");
+  safe_point_ = 30;
+  EXPECT_HAS(collect_at_new_store("30"), "still locks");
 }
 
 TEST_F(OwnProtocol, LetsAReaderWithoutTheWriteRolePassButNotDecide) {

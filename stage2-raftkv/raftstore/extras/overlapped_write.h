@@ -41,15 +41,20 @@
 // a further rule for entries that come back.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <vector>
 
+#include "common/env/clock.h"
 #include "stage2-raftkv/raft/ready.h"
 
 namespace tinykv::raftstore {
 
 class Peer;
+
+// This is StoreOptions::write_ticks_max of a server.
+inline constexpr Duration kWriteTimeMax = std::chrono::seconds(4);
 
 // RunningWrite is a store's write to the raft engine that has not ended yet.
 struct RunningWrite {

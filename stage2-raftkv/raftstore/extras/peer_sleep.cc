@@ -34,13 +34,25 @@ bool HearsMajority(const Peer& peer, const StoreWatch& watch) {
 
 void Peer::NoteUse() {
   const raft::Index last = core().log().last_index();
-  const bool was_read = view_ != nullptr && view_->TakeReads();
-  if (last == last_entry_ && reads_.size() == 0 && !was_read) return;
-  last_entry_ = last;
-  last_use_tick_ = tick_;
+  if (std::exchange(last_entry_, last) != last) last_use_tick_ = tick_;
+  if ((view_ != nullptr && view_->TakeReads()) || reads_.size() > 0) {
+    (services_.options.read_idle_ticks > 0 ? last_read_tick_ : last_use_tick_) = tick_;
+  }
 }
 
-bool Peer::IsIdle() const { return tick_ - last_use_tick_ >= services_.options.idle_ticks; }
+void Peer::NoteRead() {
+  const uint64_t last_use = last_use_tick_;
+  Wake();
+  if (services_.options.read_idle_ticks == 0) return;
+  last_use_tick_ = last_use;
+  last_read_tick_ = tick_;
+}
+
+bool Peer::IsIdle() const {
+  const StoreOptions& options = services_.options;
+  return tick_ - last_use_tick_ >= options.idle_ticks &&
+         tick_ - last_read_tick_ >= options.read_idle_ticks;
+}
 
 bool Peer::AllHaveTheLog(bool except_silent) const {
   return std::all_of(region_.peers().begin(), region_.peers().end(), [&](const auto& member) {

@@ -61,6 +61,28 @@ TEST_F(SleepTest, AnIdleRegionIsQuietUntilItIsUsed) {
   WaitForSleep();
 }
 
+class BriefReadsTest : public SleepTest {
+ protected:
+  BriefReadsTest() { options_.read_idle_ticks = 3; }
+};
+
+TEST_F(BriefReadsTest, ARegionStaysAwakeOnlyWhileItIsRead) {
+  WaitForSleep();
+  const StoreId leader = LeaderOf(1);
+  raft_cmdpb::RaftRequestHeader header;
+  header.set_region_id(1);
+  *header.mutable_region_epoch() = PeerOf(leader, 1)->region().region_epoch();
+  int served = 0;
+  for (int read = 1; read <= 30; ++read) {
+    nodes_[leader]->store->AskToRead(header, [&](const auto& permit) { served += permit.ok(); });
+    RunFor(milliseconds(150));
+    ASSERT_EQ(served, read);
+    ASSERT_FALSE(PeerOf(leader, 1)->IsAsleep());
+  }
+  RunFor(milliseconds(300));
+  for (StoreId id = 1; id <= kMembers; ++id) EXPECT_TRUE(PeerOf(id, 1)->IsAsleep()) << id;
+}
+
 // A follower falls asleep between two ticks. The observer must still see its last state.
 TEST_F(SleepTest, APeerIsObservedOnceAfterItHasFallenAsleep) {
   WaitForSleep();
