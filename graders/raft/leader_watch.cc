@@ -5,6 +5,7 @@
 
 #include "common/base/strings.h"
 #include "graders/raft/message_pattern.h"
+#include "graders/raft/promises.h"
 
 namespace tinykv::grading {
 namespace leader_watch {
@@ -46,7 +47,9 @@ void LeaderWatch::Begin(const raft::RaftCore& core) {
   peers_.clear();
   for (const raft::PeerId id : core.members()) {
     if (id == core.id()) continue;
-    peers_[id] = {.sent = {.next = first_own_}, .is_sent_known = true, .reason = "it is new"};
+    peers_[id] = {.sent = {.next = first_own_},
+                  .is_sent_known = true,
+                  .reason = {promise::kNoOpIsSent, "it is new"}};
   }
 }
 
@@ -59,7 +62,8 @@ Result LeaderWatch::OnInput(const raft::RaftCore& core, const Input& input) {
   const auto is_same = [](raft::PeerId id, const auto& entry) { return id == entry.first; };
   if (!std::equal(core.members().begin(), core.members().end(), core.progress().begin(),
                   core.progress().end(), is_same)) {
-    return Wrong("the leader must have a Progress for each member, and for no other peer");
+    return Wrong(promise::kAllProgress,
+                 "the leader must have a Progress for each member, and for no other peer");
   }
   std::erase_if(peers_, [&](const auto& peer) { return !core.members().contains(peer.first); });
   for (const raft::PeerId id : core.members()) {
@@ -82,20 +86,20 @@ Result LeaderWatch::CheckPeer(const raft::RaftCore& core, raft::PeerId id, const
     peer.match = std::max(peer.match, ack->match);
   }
   if (progress.match() != peer.match) {
-    return Wrong(Concat("match of member ", id, " is ", progress.match(),
-                        ", but this member has acknowledged the entries up to ", peer.match));
+    return Wrong(promise::kMatch, "match of member ", id, " is ", progress.match(),
+                 ", but this member has acknowledged the entries up to ", peer.match);
   }
   const Window now = WindowOf(progress);
   const bool has_room = now.messages == 0 || leader_watch::HasRoom(core, now.messages, now.bytes);
   if (now.state == State::kReplicate && now.may_send != has_room) {
-    return Wrong(Concat("MaySend() is ", now.may_send ? "true" : "false", " for member ", id,
-                        " with ", leader_watch::DescribeWindow(core, now.messages, now.bytes)));
+    return Wrong(promise::kWindow, "MaySend() is ", now.may_send ? "true" : "false", " for member ",
+                 id, " with ", leader_watch::DescribeWindow(core, now.messages, now.bytes));
   }
   NoteDueAppends(core, id, input);
   const bool has_answered = input.message != nullptr && input.message->from == id;
   if (has_answered || now.state != peer.sent.state) peer.is_sent_known = false;
   if (now.state == State::kSnapshot) {
-    peer.reason = nullptr;
+    peer.reason = {};
     peer.due_commit = 0;
   }
   peer.silent_ticks += input.is_tick ? 1 : 0;
@@ -111,10 +115,10 @@ void LeaderWatch::NoteDueAppends(const raft::RaftCore& core, raft::PeerId id, co
   const bool is_idle = now.may_send && now.messages == 0;
   const bool has_acked = leader_watch::AnswerOf<raft::AppendAck>(id, input.message) != nullptr;
   if (input.has_entries && before.may_send && (before.messages == 0 || peer.match >= committed_)) {
-    peer.reason = "there are new entries";
+    peer.reason = {promise::kPropose, "there are new entries"};
   }
   if (has_acked && is_idle && now.next <= log.last_index()) {
-    peer.reason = "that member has answered, and lacks entries";
+    peer.reason = {promise::kAfterAck, "that member has answered, and lacks entries"};
   }
   const bool may_lack_commit = log.committed() > committed_ || (has_acked && !before.may_send);
   if (may_lack_commit && is_idle && !core.options().commit_rides_along && !input.has_switched) {
@@ -125,19 +129,21 @@ void LeaderWatch::NoteDueAppends(const raft::RaftCore& core, raft::PeerId id, co
   const auto* response = leader_watch::AnswerOf<raft::HeartbeatResponse>(id, input.message);
   if (response == nullptr || !has_room) return;
   if (peer.match < log.last_index() || response->commit < log.committed()) {
-    peer.reason = "that member has answered a heartbeat, and is not up to date";
+    peer.reason = {promise::kCatchUp,
+                   "that member has answered a heartbeat, and is not up to date"};
   }
 }
 
 Result LeaderWatch::CheckCommit(const raft::RaftCore& core, const Input& input) const {
   const raft::RaftLog& log = core.log();
   if (const raft::Index own = core.progress().at(core.id()).match(); own > log.stable()) {
-    return Wrong(Concat("the leader's own match is ", own, ", but stable is ", log.stable()));
+    return Wrong(promise::kOwnMatch, "the leader's own match is ", own, ", but stable is ",
+                 log.stable());
   }
   const auto wrong = [&](const char* verb, raft::Index index) {
-    return Wrong(Concat("the leader ", verb, " entry ", index, ", which ",
-                        leader_watch::CountHolders(core, index), " of ", core.members().size(),
-                        " members have; its own term begins with entry ", first_own_));
+    return Wrong(promise::kLeaderCommit, "the leader ", verb, " entry ", index, ", which ",
+                 leader_watch::CountHolders(core, index), " of ", core.members().size(),
+                 " members have; its own term begins with entry ", first_own_);
   };
   const auto has_majority = [&](raft::Index index) {
     return leader_watch::CountHolders(core, index) >= raft::MajorityOf(core.members());
@@ -156,7 +162,8 @@ Result LeaderWatch::OnMessages(const raft::RaftCore& core,
   for (const raft::Message* message : messages) {
     if (!raft::IsFromLeader(*message)) continue;
     if (message->term > term_) {
-      return Wrong(Concat("it sends ", Describe(*message), ", but has not led that term"));
+      return Wrong(promise::kOnlyLeaders, "it sends ", Describe(*message),
+                   ", but has not led that term");
     }
     const auto peer = peers_.find(message->to);
     if (message->term < term_ || peer == peers_.end()) continue;
@@ -181,46 +188,50 @@ Result LeaderWatch::CheckAppend(const raft::RaftCore& core, const raft::Message&
   };
   raft::Index end = append.previous.index;
   if (end >= log.last_included().index && log.TermAt(end) != append.previous.term) {
-    return Wrong(says("its log does not have this previous entry"));
+    return Wrong(promise::kAppendContent, says("its log does not have this previous entry"));
   }
   size_t bytes = 0;
   for (const raft::Entry& entry : append.entries) {
     bytes += raft::SizeOf(entry);
     if (++end < log.first_index() || (end <= log.last_index() && entry == log.At(end))) continue;
-    return Wrong(says(Concat("entry ", end, " differs from the one in its log")));
+    return Wrong(promise::kAppendContent,
+                 says(Concat("entry ", end, " differs from the one in its log")));
   }
   if (append.commit < old_commit_ || append.commit > log.committed()) {
-    return Wrong(says(Concat("its commit index is ", log.committed())));
+    return Wrong(promise::kAppendContent, says(Concat("its commit index is ", log.committed())));
   }
   const size_t bytes_max = core.options().flow.message_bytes_max;
   if (append.entries.size() > 1 && bytes > bytes_max) {
-    return Wrong(says(Concat("this has ", bytes, " bytes, and message_bytes_max is ", bytes_max)));
+    return Wrong(promise::kMessageBytes,
+                 says(Concat("this has ", bytes, " bytes, and message_bytes_max is ", bytes_max)));
   }
   if (end >= old_last_ || end < log.last_included().index) return std::nullopt;
   if (!append.entries.empty() && bytes + raft::SizeOf(log.At(end + 1)) > bytes_max) {
     return std::nullopt;
   }
-  return Remark(says(Concat("entry ", end + 1, " would fit into this message, too")));
+  return Remark(promise::kAppendContent,
+                says(Concat("entry ", end + 1, " would fit into this message, too")));
 }
 
 Result LeaderWatch::CheckWindow(const raft::RaftCore& core, const raft::Message& message) {
   const auto& append = std::get<raft::Append>(message.body);
   Peer& peer = peers_.at(message.to);
-  peer.reason = nullptr;
+  peer.reason = {};
   peer.told_commit = std::max(peer.told_commit, append.commit);
   Window& sent = peer.sent;
   const bool is_replicating = sent.state == raft::Progress::State::kReplicate;
   if (append.entries.empty() && !is_replicating) peer.is_sent_known = false;
   if (append.entries.empty() || !peer.is_sent_known) return std::nullopt;
   if (!sent.may_send) {
-    return Wrong(Concat(
-        "the leader sends ", Describe(message), ", although ",
-        is_replicating ? "it has " + leader_watch::DescribeWindow(core, sent.messages, sent.bytes)
-                       : "it still waits for an answer of this member"));
+    return Wrong(is_replicating ? promise::kWindow : promise::kProbe, "the leader sends ",
+                 Describe(message), ", although ",
+                 is_replicating
+                     ? "it has " + leader_watch::DescribeWindow(core, sent.messages, sent.bytes)
+                     : "it still waits for an answer of this member");
   }
   if (append.previous.index + 1 != sent.next) {
-    return Wrong(Concat("the leader sends ", Describe(message),
-                        ", but the next entry for this member is ", sent.next));
+    return Wrong(promise::kPipelining, "the leader sends ", Describe(message),
+                 ", but the next entry for this member is ", sent.next);
   }
   sent.next += append.entries.size();
   ++sent.messages;
@@ -232,32 +243,35 @@ Result LeaderWatch::CheckWindow(const raft::RaftCore& core, const raft::Message&
 Result LeaderWatch::CheckAllSent(const raft::RaftCore& core, raft::PeerId id) {
   Peer& peer = peers_.at(id);
   if (peer.silent_ticks >= core.options().heartbeat_ticks) {
-    return Wrong(Concat("the leader has sent no heartbeat to member ", id, " for ",
-                        Counted(peer.silent_ticks, "tick"), "; heartbeat_ticks is ",
-                        core.options().heartbeat_ticks));
+    return Wrong(promise::kHeartbeats, "the leader has sent no heartbeat to member ", id, " for ",
+                 Counted(peer.silent_ticks, "tick"), "; heartbeat_ticks is ",
+                 core.options().heartbeat_ticks);
   }
   const Window now = peer.window = WindowOf(core.progress().at(id));
   const bool takes_appends = now.state != raft::Progress::State::kSnapshot;
-  if (const char* reason = std::exchange(peer.reason, nullptr);
-      reason != nullptr && takes_appends) {
-    return Wrong(Concat("the leader sends no append to member ", id, ", although ", reason));
+  if (const Reason reason = std::exchange(peer.reason, {});
+      reason.text != nullptr && takes_appends) {
+    return Wrong(reason.promise, "the leader sends no append to member ", id, ", although ",
+                 reason.text);
   }
   if (std::exchange(peer.due_commit, 0) > peer.told_commit && takes_appends) {
-    return Wrong(Concat("the leader does not tell member ", id, " its commit index ",
-                        core.log().committed(), ", although no append is in flight"));
+    return Wrong(promise::kTellCommit, "the leader does not tell member ", id, " its commit index ",
+                 core.log().committed(), ", although no append is in flight");
   }
   const Window sent = std::exchange(peer.sent, now);
   if (!std::exchange(peer.is_sent_known, true) || now.state != sent.state) return std::nullopt;
   if (now.state != raft::Progress::State::kReplicate) {
     if (now.may_send == sent.may_send) return std::nullopt;
-    return Wrong(Concat("the Progress of member ", id, " does not show whether a probe was sent"));
+    return Wrong(promise::kAppendContent, "the Progress of member ", id,
+                 " does not show whether a probe was sent");
   }
   if (now.next == sent.next && now.bytes == sent.bytes) return std::nullopt;
   const std::string sentence =
       Concat("the Progress of member ", id, " has next ", now.next, " and ", now.bytes,
              " bytes in flight; after the appends that were sent, it must have ", sent.next,
              " and ", sent.bytes);
-  return now.next == sent.next && now.bytes > sent.bytes ? Remark(sentence) : Wrong(sentence);
+  return now.next == sent.next && now.bytes > sent.bytes ? Remark(promise::kAppendContent, sentence)
+                                                         : Wrong(promise::kAppendContent, sentence);
 }
 
 }  // namespace tinykv::grading

@@ -41,15 +41,20 @@ class LeaderWatch {
     size_t messages = 0;
     size_t bytes = 0;
   };
+  // Reason says why an append is due.
+  struct Reason {
+    Promise promise = {};
+    const char* text = nullptr;  // null if none is due
+  };
   struct Peer {
     raft::Index match = 0;
     Window window = {};  // after the last input
     // This is the window after the messages so far. It is unknown after an answer of the peer.
     Window sent = {};
     bool is_sent_known = false;
-    uint32_t silent_ticks = 0;     // since its last heartbeat
-    const char* reason = nullptr;  // If this is not null, it says why an append is due.
-    raft::Index due_commit = 0;    // The peer must be told this commit index.
+    uint32_t silent_ticks = 0;  // since its last heartbeat
+    Reason reason = {};
+    raft::Index due_commit = 0;  // The peer must be told this commit index.
     raft::Index told_commit = 0;
   };
 

@@ -9,6 +9,7 @@
 #include "graders/raft/drawn_steps.h"
 #include "graders/raft/message_pattern.h"
 #include "graders/raft/other_members.h"
+#include "graders/raft/promises.h"
 #include "graders/raft/scene.h"
 #include "graders/raft/step_watch.h"
 #include "graders/sim/sim_clock.h"
@@ -238,16 +239,16 @@ class Session final : public DrawnSession {
     Note(Describe(message));
     const bool is_known = raft::IsResponse(message) || raft::Is<raft::RequestVote>(message) ||
                           raft::Is<raft::PreVote>(message) ||
-                          (check_ && check_->Handles(message)) ||
-                          (raft::IsFromLeader(message) && !raft::Is<raft::Sleep>(message));
+                          (check_ && check_->Handles(message)) || raft::IsFromLeader(message);
     const bool is_old = message.term != 0 && message.term < core().term();
     is_unhandled_ = false;
     watch_->Step(*node_, message);
     Fail(watch_->finding());
     if (is_unhandled_ != (!is_known && !is_old)) {
-      Fail(Wrong(Concat(Describe(message), is_unhandled_ ? " must not" : " must",
-                        " be left to the next feature: a handler returns true exactly for the "
-                        "messages that it knows")));
+      Fail(Wrong(check_ ? promise::kFeatureHandles : promise::kUnhandled, Describe(message),
+                 is_unhandled_ ? " must not" : " must",
+                 " be left to the next feature: a handler returns true exactly for the "
+                 "messages that it knows"));
     }
     After({.message = &message});
   }
@@ -370,7 +371,8 @@ class Session final : public DrawnSession {
 
   void WorkAll() {
     for (int i = 0; i < 2 * kLoneReadysMax && HasWork(); ++i) Work();
-    if (HasWork()) Fail(Stuck("without further input, the member has Readys without end"));
+    if (HasWork())
+      Fail(Stuck(promise::kReadysEnd, "without further input, the member has Readys without end"));
   }
 
   // Takes the next Ready, or finishes the one that is out.

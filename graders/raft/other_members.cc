@@ -51,9 +51,8 @@ raft::Message OtherMembers::DrawRequestVote(Random& random, const raft::RaftCore
 
 raft::Message OtherMembers::DrawOddMessage(Random& random, const raft::RaftCore& core) const {
   const std::vector<raft::MessageBody> bodies = {
-      raft::Sleep{},          raft::TimeoutNow{}, raft::TransferLeader{},   raft::AskTerm{},
-      raft::TellTerm{},       raft::Vote{},       raft::PreVoteResponse{},  raft::AppendRefusal{},
-      raft::UnknownMessage{}, raft::AppendAck{},  raft::HeartbeatResponse{}};
+      raft::TimeoutNow{},    raft::TransferLeader{}, raft::Vote{},      raft::PreVoteResponse{},
+      raft::AppendRefusal{}, raft::UnknownMessage{}, raft::AppendAck{}, raft::HeartbeatResponse{}};
   raft::Message message{DrawPeer(random, core), core.id(),
                         other_members::DrawTerm(random, core.term()),
                         bodies[random.Uniform(bodies.size())]};
@@ -61,7 +60,7 @@ raft::Message OtherMembers::DrawOddMessage(Random& random, const raft::RaftCore&
   const bool may_contradict = raft::IsResponse(message) ? core.role() != raft::Role::kFollower
                                                         : raft::Is<raft::TimeoutNow>(message) &&
                                                               core.role() == raft::Role::kLeader;
-  if (message.term == core.term() && (may_contradict || raft::Is<raft::Sleep>(message))) {
+  if (message.term == core.term() && may_contradict) {
     message.term = core.term() > 1 && random.OneIn(2) ? core.term() - 1 : core.term() + 1;
   }
   message.term = std::max<raft::Term>(message.term, 1);

@@ -2,26 +2,8 @@
 // there are.
 //
 // It observes the members from outside, and remembers what it has seen. A violation names the peers
-// and the entries that contradict each other. The first five invariants have their names from the
-// Raft paper (Figure 3):
-//
-//   ElectionSafety        A term has at most one leader.
-//   LeaderAppendOnly      A leader never overwrites or removes entries of its log.
-//   LogMatching           Two entries with the same index and term are equal, and so are the
-//                         entries before them.
-//   LeaderCompleteness    An entry that is committed in a term is in the logs of all later leaders.
-//   StateMachineSafety    All peers commit and apply the same entry at the same index.
-//   CommittedIsStored     An entry that a leader commits is on the disks of a majority.
-//   AppliedIsStored       An entry that a member applies is on its own disk.
-//   ReadysEnd             Without further input, a member has only a few Readys.
-//   PromisesAreStored     A vote, a term or an acknowledgement is on disk before others hear of it,
-//                         and a power loss cannot remove it from there.
-//   OneVoteATerm          A member votes for only one candidate per term, even if it crashes.
-//   Monotony              The term never decreases. The commit index and the applied index never
-//                         decrease while a process runs.
-//   ReadsAreCurrent       A read sees everything that was committed before the request.
-//   ProposalsAreLimited   A leader refuses a proposal exactly when too many bytes are uncommitted.
-//   ReadsEnd              Every read that a member has accepted is served or refused.
+// and the entries that contradict each other. docs/book/stage2/whole.md lists the invariants. The
+// first five have their names from the Raft paper (Figure 3).
 //
 // The invariants make no assumption about how a student has solved the task. RaftInvariants is a
 // value, so that the exhaustive search can copy it.
@@ -37,13 +19,17 @@
 
 #include "absl/container/btree_map.h"
 #include "graders/raft/raft_member.h"
+#include "graders/task/finding.h"
 
 namespace tinykv::grading {
 
 struct RaftViolation {
-  std::string invariant;  // the name from the list above
+  std::string invariant;  // its name, such as "ElectionSafety"
   std::string sentence;   // the peers and entries that contradict each other
+  Promise promise = {};
 };
+
+Finding FindingOf(const RaftViolation& violation);
 
 // RaftMemberView is the state of one member. `member` is null while it is down.
 struct RaftMemberView {

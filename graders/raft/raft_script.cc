@@ -578,10 +578,10 @@ Result RunScript(const RaftScript& script, sim::Trace& trace, const FeatureFacto
     const absl::Status status = runner.Run(line);
     std::optional<Finding> finding;
     if (runner.violation()) {
-      finding = Wrong(Concat(runner.violation()->invariant, ": ", runner.violation()->sentence));
+      finding = FindingOf(*runner.violation());
     } else if (absl::IsFailedPrecondition(status)) {
-      finding =
-          Wrong(Concat("\"", line.text, "\" does not hold: ", MessageOf(status), WhyOf(line)));
+      finding = Finding{.sentence = Concat("\"", line.text, "\" does not hold: ", MessageOf(status),
+                                           WhyOf(line))};
     } else if (!status.ok()) {
       finding = Finding{.verdict = Verdict::kCrashed,
                         .sentence = Concat("the script itself is wrong: ", MessageOf(status))};

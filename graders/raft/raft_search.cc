@@ -15,6 +15,7 @@
 #include "common/base/strings.h"
 #include "graders/raft/message_pattern.h"
 #include "graders/raft/offer_trace.h"
+#include "graders/raft/promises.h"
 #include "graders/raft/script_group.h"
 #include "graders/raft/search_way.h"
 
@@ -246,9 +247,10 @@ class Searcher {
     State first = FirstState(search_);
     if (!search_.start && !first.group.flight().empty()) {
       report_.finding =
-          Stuck(Concat("after the first election, the members answer each other without end, "
-                       "for example with: ",
-                       Describe(*first.group.flight()[0].message)));
+          Stuck(promise::kMessagesEnd,
+                "after the first election, the members answer each other without end, "
+                "for example with: ",
+                Describe(*first.group.flight()[0].message));
       return std::move(report_);
     }
     Enqueue(std::move(first), 0, 0);
@@ -264,7 +266,8 @@ class Searcher {
     }
     report_.is_complete = queue_.empty();
     if (!report_.finding && !has_reached_goal_) {
-      report_.finding = Stuck(Concat("there is no order of events in which ", search_.goal.text));
+      report_.finding =
+          Stuck(promise::kLiveness, "there is no order of events in which ", search_.goal.text);
       report_.finding->program = Concat("case: ", search_.name, "\n");
     }
     return std::move(report_);
@@ -313,7 +316,7 @@ class Searcher {
     if (thrown) {
       report_.finding = Tell(step, std::move(*thrown));
     } else if (const auto violation = ViolationOf(state.group)) {
-      report_.finding = Tell(step, Wrong(Concat(violation->invariant, ": ", violation->sentence)));
+      report_.finding = Tell(step, FindingOf(*violation));
     } else {
       Enqueue(std::move(state), step, from.depth + 1);
     }

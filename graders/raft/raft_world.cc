@@ -6,6 +6,7 @@
 #include "common/base/check.h"
 #include "common/base/strings.h"
 #include "graders/raft/offer_trace.h"
+#include "graders/raft/promises.h"
 #include "graders/raft/script_group.h"
 #include "graders/task/trace_request.h"
 
@@ -170,7 +171,7 @@ void RaftWorld::Note(PeerId id, RaftInvariants::Result result) {
 
 void RaftWorld::NoteBrokenStep(const RaftProcess& process) {
   if (const Result& step = process.broken_step()) {
-    Note(process.id(), RaftViolation{"StepsFollowTheContract", step->sentence});
+    Note(process.id(), RaftViolation{"StepsFollowTheContract", step->sentence, step->promise});
   }
 }
 
@@ -307,17 +308,18 @@ Result RaftWorld::CheckLiveness() {
       [&] { return is_over(SomeLeader() != nullptr && IsQuiet() && !transfers_.IsUnderWay()); },
       kLivenessLimit);
   if (IsOver()) return OverFinding();
-  if (!has_leader) return Stuck(DescribeState());
+  if (!has_leader) return Stuck(promise::kLiveness, DescribeState());
   // The group must commit one more entry.
   Propose(*SomeLeader());
   const raft::Index before = invariants_.committed();
   const bool is_done = world_.RunUntil(
       [&] { return is_over(invariants_.committed() > before && IsQuiet()); }, kLivenessLimit);
   if (IsOver()) return OverFinding();
-  if (!is_done) return Stuck(DescribeState());
+  if (!is_done) return Stuck(promise::kLiveness, DescribeState());
   world_.RunUntil([&] { return is_over(!invariants_.CheckReadsEnd()); }, kLivenessLimit);
   if (IsOver()) return OverFinding();
-  if (const auto waiting = invariants_.CheckReadsEnd()) return Stuck(waiting->sentence);
+  if (const auto waiting = invariants_.CheckReadsEnd())
+    return Stuck(waiting->promise, waiting->sentence);
   CountWork("committed entries",
             invariants_.committed() - raft::kBootstrapEntry.index - plan_.index_origin);
   return std::nullopt;
@@ -357,12 +359,13 @@ bool RaftWorld::IsOver() const { return violation_ || world_.events() > kEventsM
 Result RaftWorld::OverFinding() {
   if (!violation_) {
     const bool has_messages = world_.network().total().sent > kEventsMax / 20;
-    return Stuck(Concat("the run does not end: it had ", kEventsMax, " events in ",
-                        std::chrono::duration_cast<milliseconds>(world_.clock().Now()).count(),
-                        has_messages ? " ms; perhaps every answer is answered with a message"
-                                     : " ms; perhaps Advance() does not end a Ready"));
+    return Stuck(has_messages ? promise::kMessagesEnd : promise::kReadysEnd,
+                 "the run does not end: it had ", kEventsMax, " events in ",
+                 std::chrono::duration_cast<milliseconds>(world_.clock().Now()).count(),
+                 has_messages ? " ms; perhaps every answer is answered with a message"
+                              : " ms; perhaps Advance() does not end a Ready");
   }
-  return Wrong(Concat(violation_->invariant, ": ", violation_->sentence));
+  return FindingOf(*violation_);
 }
 
 Result RunRaftPlan(const RaftPlan& plan, bool run_twice, const FeatureFactory& features) {
@@ -375,6 +378,7 @@ Result RunRaftPlan(const RaftPlan& plan, bool run_twice, const FeatureFactory& f
   OfferTraceOf(std::shared_ptr<const sim::Trace>(slow, &slow->trace()));
   if (finding.has_value() != again.has_value() || fast.trace().hash() != slow->trace().hash()) {
     return Wrong(
+        promise::kDeterminism,
         "two runs of the same plan differ: the code depends on something that is not an input of "
         "the core, such as an address, a clock, or uninitialised memory");
   }

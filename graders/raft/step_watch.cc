@@ -5,18 +5,20 @@
 
 #include "common/base/strings.h"
 #include "graders/raft/message_pattern.h"
+#include "graders/raft/promises.h"
 
 namespace tinykv::grading {
 namespace step_watch {
 
 // Checks that the log has `entries`, except for the compacted ones.
-Result CheckHas(const raft::RaftLog& log, const std::vector<raft::Entry>& entries) {
+Result CheckHas(const Promise& promise, const raft::RaftLog& log,
+                const std::vector<raft::Entry>& entries) {
   for (const raft::Entry& entry : entries) {
     if (entry.index < log.first_index()) continue;
     if (entry.index <= log.last_index() && log.At(entry.index) == entry) continue;
-    return Wrong(Concat("the log must have entry ", entry.index, " of term ", entry.term,
-                        entry.type == raft::EntryType::kNormal ? "" : ", of type kConfChange",
-                        ", with the data ", Quote(entry.data.view(), 16)));
+    return Wrong(promise, "the log must have entry ", entry.index, " of term ", entry.term,
+                 entry.type == raft::EntryType::kNormal ? "" : ", of type kConfChange",
+                 ", with the data ", Quote(entry.data.view(), 16));
   }
   return std::nullopt;
 }
@@ -25,6 +27,7 @@ Result CheckHas(const raft::RaftLog& log, const std::vector<raft::Entry>& entrie
 Result CheckPart(const raft::RaftLog& log, const char* name,
                  const std::vector<raft::Entry>& entries, raft::Index before, raft::Index last,
                  std::optional<size_t> bytes_max) {
+  const Promise& promise = bytes_max ? promise::kNextToApply : promise::kUnstable;
   const auto says = [&](const std::string& why) {
     return Concat("the Ready has ", Counted(entries.size(), "item"), " in `", name, "`, and ",
                   last - before, " after entry ", before, " are waiting: ", why);
@@ -34,15 +37,18 @@ Result CheckPart(const raft::RaftLog& log, const char* name,
   for (const raft::Entry& entry : entries) {
     bytes += raft::SizeOf(entry);
     if (++end <= last && entry == log.At(end)) continue;
-    return Wrong(says(Concat("entry ", entry.index, " is not the one that belongs there")));
+    return Wrong(promise,
+                 says(Concat("entry ", entry.index, " is not the one that belongs there")));
   }
   if (bytes_max && entries.size() > 1 && bytes > *bytes_max) {
-    return Wrong(says(Concat("their ", bytes, " bytes exceed apply_bytes_max, ", *bytes_max)));
+    return Wrong(promise::kEntriesFrom,
+                 says(Concat("their ", bytes, " bytes exceed apply_bytes_max, ", *bytes_max)));
   }
   if (end == last) return std::nullopt;
-  if (!bytes_max || entries.empty()) return Wrong(says(Concat("entry ", end + 1, " is missing")));
+  if (!bytes_max || entries.empty())
+    return Wrong(promise, says(Concat("entry ", end + 1, " is missing")));
   if (bytes + raft::SizeOf(log.At(end + 1)) > *bytes_max) return std::nullopt;
-  return Remark(says(Concat("entry ", end + 1, " would fit, too")));
+  return Remark(promise::kEntriesFrom, says(Concat("entry ", end + 1, " would fit, too")));
 }
 
 }  // namespace step_watch
@@ -55,7 +61,10 @@ bool IsEligible(const raft::RaftCore& core) {
 }
 
 StepWatch::StepWatch(const raft::RaftCore& core, bool has_features)
-    : has_features_(has_features), want_(StateOf(core)), stored_(core.hard_state()) {}
+    : has_features_(has_features),
+      want_(StateOf(core)),
+      role_promise_(promise::kRoles),
+      stored_(core.hard_state()) {}
 
 // ---- inputs ----
 
@@ -66,17 +75,18 @@ void StepWatch::Step(raft::RaftNode& node, const raft::Message& message) {
   const Effects effects = is_handled ? ExpectHandling(core, message) : Effects();
   const auto* append = std::get_if<raft::Append>(&message.body);
   const bool is_accepted =
-      is_handled && append != nullptr && raft::Is<raft::AppendAck>(due_.back());
+      is_handled && append != nullptr && raft::Is<raft::AppendAck>(due_.back().message);
   node.StepChecked(message);
-  if (is_accepted) Note(core, step_watch::CheckHas(core.log(), append->entries), cause);
-  if (is_handled && raft::Is<raft::Sleep>(message)) want_.leader = core.leader();
+  if (is_accepted)
+    Note(core, step_watch::CheckHas(promise::kEntries, core.log(), append->entries), cause);
   if (is_handled && raft::Is<raft::Snapshot>(message)) {
     // Given code decides what a snapshot does to the log.
     want_.hard.commit = core.log().committed();
     want_.last = core.log().last();
     want_.stable = core.log().stable();
     want_.applied = core.log().applied();
-    ExpectMessage(core, message.from, raft::AppendAck{.match = want_.hard.commit});
+    ExpectMessage(promise::kSnapshotAck, core, message.from,
+                  raft::AppendAck{.match = want_.hard.commit});
   }
   Check(core, effects, cause);
 }
@@ -93,6 +103,7 @@ void StepWatch::Tick(raft::RaftNode& node) {
     const bool is_eligible = IsEligible(core);
     const bool is_visible = is_eligible && want_.role != raft::Role::kPreCandidate;
     ticks_at_least_ = is_visible ? ticks_at_least_ + 1 : 0;
+    role_promise_ = promise::kTimer;
     effects.may_elect = ++ticks_at_most_ >= shortest && is_eligible;
     effects.must_elect = ticks_at_least_ >= (yields_ ? 3 : 2) * shortest - 1;
   }
@@ -113,7 +124,7 @@ absl::Status StepWatch::Propose(raft::RaftNode& node, raft::EntryType type,
     want_.last = {want_.last.index + 1, want_.hard.term};
     entries.push_back({type, want_.last.term, want_.last.index, data[i]});
   }
-  Note(node.core(), step_watch::CheckHas(node.core().log(), entries), cause);
+  Note(node.core(), step_watch::CheckHas(promise::kPropose, node.core().log(), entries), cause);
   Check(node.core(), {.at_leader = {.has_entries = !entries.empty()}}, cause);
   return status;
 }
@@ -123,6 +134,7 @@ void StepWatch::StartElection(raft::RaftNode& node, bool by_leader) {
   const bool may_elect = want_.role != raft::Role::kLeader && IsEligible(core) &&
                          (by_leader || !core.options().lease || !core.HasLeader());
   const bool is_visible = by_leader || want_.role != raft::Role::kPreCandidate;
+  role_promise_ = promise::kStartElection;
   node.StartElection(by_leader);
   Check(core,
         {.may_elect = may_elect, .must_elect = may_elect && is_visible, .by_leader = by_leader},
@@ -132,8 +144,10 @@ void StepWatch::StartElection(raft::RaftNode& node, bool by_leader) {
 void StepWatch::SwitchMembership(raft::RaftNode& node, const raft::Membership& next) {
   const raft::RaftCore& core = node.core();
   const auto cause = [] { return std::string("SwitchMembership()"); };
+  role_promise_ = promise::kSwitch;
   node.SwitchMembership(next);
-  if (core.members() != next) Note(core, Wrong("members() is not the new membership"), cause);
+  if (core.members() != next)
+    Note(core, Wrong(promise::kSwitch, "members() is not the new membership"), cause);
   std::erase_if(granted_first_, [&next](raft::PeerId peer) { return !next.contains(peer); });
   if (!next.contains(core.id()) && want_.role != raft::Role::kFollower) {
     if (want_.role == raft::Role::kLeader) want_.hard.commit = core.log().committed();
@@ -155,7 +169,8 @@ void StepWatch::OnReady(const raft::RaftCore& core, const raft::Ready& ready,
   if (ready.hard_state != (want_.hard == stored_ ? std::nullopt : std::optional(want_.hard))) {
     Note(
         core,
-        Wrong(want_.hard == stored_ ? "the Ready has a hard state, but the disk has the present one"
+        Wrong(promise::kHardState,
+              want_.hard == stored_ ? "the Ready has a hard state, but the disk has the present one"
                                     : "the Ready lacks the present hard state"),
         cause);
   }

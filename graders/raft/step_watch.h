@@ -76,13 +76,22 @@ class StepWatch {
     LeaderWatch::Input at_leader = {};
   };
 
+  // Due is a message that the next Ready must have.
+  struct Due {
+    Promise promise = {};
+    raft::Message message = {};
+  };
+
   static State StateOf(const raft::RaftCore& core);
   static std::string Differences(const State& now, const State& want);
+  // Returns the promise behind the first of the Differences().
+  Promise PromiseOf(const State& now) const;
   // Returns whether the message needs further handling.
   bool ExpectTerm(const raft::RaftCore& core, const raft::Message& message);
   Effects ExpectHandling(const raft::RaftCore& core, const raft::Message& message);
   void ExpectAppend(const raft::RaftCore& core, const raft::Message& message);
-  void ExpectMessage(const raft::RaftCore& core, raft::PeerId to, raft::MessageBody body);
+  void ExpectMessage(const Promise& promise, const raft::RaftCore& core, raft::PeerId to,
+                     raft::MessageBody body);
   void RestartTimer() {
     ticks_at_least_ = ticks_at_most_ = 0;
     yields_ = false;
@@ -90,12 +99,14 @@ class StepWatch {
   Result CheckElection(const raft::RaftCore& core, const Effects& effects);
   Result CheckVictory(const raft::RaftCore& core, bool counts_votes);
   Result CheckState(const raft::RaftCore& core, const Effects& effects);
+  Result CheckRound(const raft::Message& sent) const;
   Result CheckMessages(const raft::RaftCore& core, const std::vector<const raft::Message*>& sent);
   void Check(const raft::RaftCore& core, const Effects& effects, Cause cause);
   void Note(const raft::RaftCore& core, Result finding, Cause cause);
 
   bool has_features_;
   State want_;
+  Promise role_promise_;  // It says what the present input does to the term and the role.
   // The election timer has counted between these numbers of ticks.
   uint64_t ticks_at_least_ = 0;
   uint64_t ticks_at_most_ = 0;
@@ -105,8 +116,8 @@ class StepWatch {
   raft::Membership granted_;
   raft::Membership granted_first_;
   raft::Membership refused_;
-  std::vector<raft::Message> due_;     // The next Ready must have these messages.
-  std::set<raft::PeerId> may_refuse_;  // It may also have a refusal for each of these members.
+  std::vector<Due> due_;
+  std::set<raft::PeerId> may_refuse_;  // The next Ready may have a refusal for each of these.
   raft::HardState stored_;
   // These describe the Ready that is out.
   std::optional<raft::HardState> writing_state_;

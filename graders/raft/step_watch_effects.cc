@@ -4,6 +4,7 @@
 
 #include "common/base/strings.h"
 #include "graders/raft/message_pattern.h"
+#include "graders/raft/promises.h"
 #include "graders/raft/step_watch.h"
 
 namespace tinykv::grading {
@@ -47,20 +48,6 @@ std::string DescribeAll(const raft::Message& message) {
   return response == nullptr ? text : Concat(text, " (round ", response->round, ')');
 }
 
-// Checks that `sent` confirms no round but that of a heartbeat of its own term.
-Result CheckRound(const raft::Message& sent, const std::vector<raft::Message>& all_due) {
-  const auto* response = std::get_if<raft::HeartbeatResponse>(&sent.body);
-  if (response == nullptr || response->round == 0) return std::nullopt;
-  for (const raft::Message& due : all_due) {
-    const auto* asked = std::get_if<raft::HeartbeatResponse>(&due.body);
-    if (asked != nullptr && asked->round == response->round && Says(sent, due, true)) {
-      return std::nullopt;
-    }
-  }
-  return Remark(Concat("the refusal ", DescribeAll(sent), " must have round 0: its receiver may ",
-                       "lead this term, and would take it for an answer to a new heartbeat"));
-}
-
 bool IsRefusal(const raft::Message& response) {
   const auto* vote = std::get_if<raft::Vote>(&response.body);
   const auto* heartbeat = std::get_if<raft::HeartbeatResponse>(&response.body);
@@ -92,6 +79,18 @@ std::string StepWatch::Differences(const State& now, const State& want) {
   return text;
 }
 
+Promise StepWatch::PromiseOf(const State& now) const {
+  const bool leads = want_.role == raft::Role::kLeader;
+  if (now.hard.term != want_.hard.term || now.role != want_.role) return role_promise_;
+  if (now.hard.vote != want_.hard.vote) {
+    return want_.hard.vote == raft::kNone ? role_promise_ : promise::kOneVote;
+  }
+  if (now.leader != want_.leader) return role_promise_;
+  if (now.last != want_.last) return leads ? promise::kPropose : promise::kEntries;
+  if (now.hard.commit != want_.hard.commit) return promise::kFollowerCommit;
+  return now.stable > want_.stable ? promise::kStable : promise::kAdvance;
+}
+
 bool StepWatch::ExpectTerm(const raft::RaftCore& core, const raft::Message& message) {
   const raft::Term term = want_.hard.term;
   // Given code handles these messages before the rules about terms (RaftCore::Step()).
@@ -108,23 +107,27 @@ bool StepWatch::ExpectTerm(const raft::RaftCore& core, const raft::Message& mess
   if (is_unwanted && core.options().check_quorum && core.HasLeader()) return false;
 
   if (message.term > term) {
+    role_promise_ = promise::kNewerTerm;
     want_.hard = {.term = message.term, .commit = want_.hard.commit};
     want_.role = raft::Role::kFollower;
     want_.leader = raft::kNone;
   }
   if (message.term >= term) return true;
-  // No member waits for an answer to these requests, but a refusal does no harm.
-  if (raft::Is<raft::Sleep>(message) || raft::Is<raft::TimeoutNow>(message) ||
-      raft::Is<raft::TransferLeader>(message) || raft::Is<raft::UnknownMessage>(message)) {
-    may_refuse_.insert(message.from);
+  role_promise_ = promise::kOlderTerm;
+  const auto refuse = [&](raft::MessageBody body) {
+    ExpectMessage(promise::kOlderTerm, core, message.from, std::move(body));
+  };
+  if (request != nullptr) {
+    refuse(raft::Vote{});
+  } else if (raft::Is<raft::Heartbeat>(message)) {
+    refuse(raft::HeartbeatResponse{});
+  } else if (const auto* append = std::get_if<raft::Append>(&message.body)) {
+    refuse(raft::AppendRefusal{.rejected = append->previous.index});
+  } else if (raft::Is<raft::Snapshot>(message)) {
+    refuse(raft::AppendRefusal{});
+  } else if (!raft::IsResponse(message)) {
+    may_refuse_.insert(message.from);  // Any other request may be refused, but need not be.
   }
-  if (request != nullptr) ExpectMessage(core, message.from, raft::Vote{});
-  if (raft::Is<raft::Heartbeat>(message))
-    ExpectMessage(core, message.from, raft::HeartbeatResponse{});
-  if (const auto* append = std::get_if<raft::Append>(&message.body)) {
-    ExpectMessage(core, message.from, raft::AppendRefusal{.rejected = append->previous.index});
-  }
-  if (raft::Is<raft::Snapshot>(message)) ExpectMessage(core, message.from, raft::AppendRefusal{});
   return false;
 }
 
@@ -134,22 +137,23 @@ StepWatch::Effects StepWatch::ExpectHandling(const raft::RaftCore& core,
   Effects effects{.at_leader = {.message = &message}};
   if (raft::Is<raft::TransferLeader>(message) || raft::Is<raft::TimeoutNow>(message)) {
     effects.is_open = effects.by_leader = has_features_;
-  } else if (raft::Is<raft::Sleep>(message)) {
-    ticks_at_least_ = 0;
   } else if (raft::IsFromLeader(message)) {
+    if (message.term == core.term()) role_promise_ = promise::kFollows;
     want_.role = raft::Role::kFollower;
     want_.leader = from;
     RestartTimer();
   }
   if (raft::Is<raft::Append>(message)) ExpectAppend(core, message);
   if (const auto* heartbeat = std::get_if<raft::Heartbeat>(&message.body)) {
-    ExpectMessage(core, from, raft::HeartbeatResponse{want_.hard.commit, heartbeat->round});
+    ExpectMessage(promise::kHeartbeatAnswer, core, from,
+                  raft::HeartbeatResponse{want_.hard.commit, heartbeat->round});
   }
   if (const auto* request = std::get_if<raft::RequestVote>(&message.body)) {
     const bool is_taken = want_.hard.vote != raft::kNone && want_.hard.vote != from;
     const bool is_behind =
         !core.log().IsUpToDate(request->last) && !raft::AskRemovedMember(core, message);
-    ExpectMessage(core, from, raft::Vote{.is_granted = !is_taken && !is_behind});
+    ExpectMessage(is_behind ? promise::kUpToDate : promise::kOneVote, core, from,
+                  raft::Vote{.is_granted = !is_taken && !is_behind});
     if (want_.hard.vote == core.id() && !is_behind && !core.members().contains(from)) {
       ticks_at_least_ = 0;
       yields_ = true;
@@ -175,7 +179,7 @@ void StepWatch::ExpectAppend(const raft::RaftCore& core, const raft::Message& me
     return entry.index >= core.log().first_index() && core.log().TermAt(entry.index) != entry.term;
   };
   if (lacks(append.previous)) {
-    return ExpectMessage(core, message.from,
+    return ExpectMessage(promise::kPrevious, core, message.from,
                          raft::AppendRefusal{.rejected = append.previous.index});
   }
   const raft::Index end = append.previous.index + append.entries.size();
@@ -185,11 +189,12 @@ void StepWatch::ExpectAppend(const raft::RaftCore& core, const raft::Message& me
     want_.stable = std::min(want_.stable, first_new->index - 1);
   }
   want_.hard.commit = std::max(want_.hard.commit, std::min(append.commit, end));
-  ExpectMessage(core, message.from, raft::AppendAck{.match = end});
+  ExpectMessage(promise::kAck, core, message.from, raft::AppendAck{.match = end});
 }
 
-void StepWatch::ExpectMessage(const raft::RaftCore& core, raft::PeerId to, raft::MessageBody body) {
-  due_.push_back({core.id(), to, want_.hard.term, std::move(body)});
+void StepWatch::ExpectMessage(const Promise& promise, const raft::RaftCore& core, raft::PeerId to,
+                              raft::MessageBody body) {
+  due_.push_back({promise, {core.id(), to, want_.hard.term, std::move(body)}});
 }
 
 Result StepWatch::CheckElection(const raft::RaftCore& core, const Effects& effects) {
@@ -197,15 +202,18 @@ Result StepWatch::CheckElection(const raft::RaftCore& core, const Effects& effec
   const bool campaigns = core.term() > want_.hard.term && core.role() != raft::Role::kFollower;
   const bool asks = core.role() == raft::Role::kPreCandidate && !was_pre_candidate;
   if (!campaigns && !asks) {
-    return effects.must_elect ? Wrong("it must start an election, but does not") : Result();
+    return effects.must_elect ? Wrong(role_promise_, "it must start an election, but does not")
+                              : Result();
   }
   const bool has_pre_votes = was_pre_candidate && step_watch::IsMajority(core, granted_);
   if (!effects.may_elect && !effects.is_open && !has_pre_votes) {
-    return Wrong("it starts an election, but must not do so now");
+    return Wrong(role_promise_, "it starts an election, but must not do so now");
   }
   const bool must_ask = core.options().pre_vote && !effects.by_leader && core.members().size() > 1;
-  if (campaigns && must_ask && !has_pre_votes) return Wrong("it leaves out the pre-vote");
+  if (campaigns && must_ask && !has_pre_votes)
+    return Wrong(promise::kPreVote, "it leaves out the pre-vote");
   RestartTimer();
+  role_promise_ = promise::kCampaign;
   granted_ = granted_first_ = {core.id()};
   refused_.clear();
   want_.role = campaigns ? raft::Role::kCandidate : raft::Role::kPreCandidate;
@@ -215,7 +223,8 @@ Result StepWatch::CheckElection(const raft::RaftCore& core, const Effects& effec
   want_.hard.vote = core.id();
   for (const raft::PeerId peer : core.members()) {
     if (peer != core.id())
-      ExpectMessage(core, peer, raft::RequestVote{want_.last, effects.by_leader});
+      ExpectMessage(promise::kCampaign, core, peer,
+                    raft::RequestVote{want_.last, effects.by_leader});
   }
   return CheckVictory(core, true);
 }
@@ -225,9 +234,9 @@ Result StepWatch::CheckVictory(const raft::RaftCore& core, bool counts_votes) {
   const bool leads = core.role() == raft::Role::kLeader;
   const raft::Membership& votes = leads ? granted_ : granted_first_;
   if (leads != step_watch::IsMajority(core, votes) && (leads || counts_votes)) {
-    return Wrong(Concat("it has the votes of ", step_watch::CountMembers(core, votes), " of ",
-                        core.members().size(), " members, and ",
-                        leads ? "becomes" : "does not become", " the leader"));
+    return Wrong(promise::kVictory, "it has the votes of ", step_watch::CountMembers(core, votes),
+                 " of ", core.members().size(), " members, and ",
+                 leads ? "becomes" : "does not become", " the leader");
   }
   if (!leads) return std::nullopt;
   RestartTimer();
@@ -236,7 +245,7 @@ Result StepWatch::CheckVictory(const raft::RaftCore& core, bool counts_votes) {
   want_.last = {want_.last.index + 1, want_.hard.term};
   const raft::Entry no_op{.term = want_.last.term, .index = want_.last.index};
   if (core.log().last() == want_.last && core.log().At(no_op.index) == no_op) return std::nullopt;
-  return Wrong("a new leader must append one entry of type kNormal, without data");
+  return Wrong(promise::kNoOp, "a new leader must append one entry of type kNormal, without data");
 }
 
 Result StepWatch::CheckState(const raft::RaftCore& core, const Effects& effects) {
@@ -257,32 +266,54 @@ Result StepWatch::CheckState(const raft::RaftCore& core, const Effects& effects)
       want_.leader = raft::kNone;
     }
   }
-  if (now != want_) return Wrong(Differences(now, want_));
+  if (now != want_) return Wrong(PromiseOf(now), Differences(now, want_));
   if (Result finding = leader_.OnInput(core, effects.at_leader)) return finding;
   return core.HasReady() ? std::nullopt : CheckMessages(core, {});
 }
 
+// Checks that `sent` confirms no round but that of a heartbeat of its own term.
+Result StepWatch::CheckRound(const raft::Message& sent) const {
+  const auto* response = std::get_if<raft::HeartbeatResponse>(&sent.body);
+  if (response == nullptr || response->round == 0) return std::nullopt;
+  for (const auto& [promise, due] : due_) {
+    const auto* asked = std::get_if<raft::HeartbeatResponse>(&due.body);
+    if (asked != nullptr && asked->round == response->round && step_watch::Says(sent, due, true)) {
+      return std::nullopt;
+    }
+  }
+  return Remark(promise::kRoundZero, "the refusal ", step_watch::DescribeAll(sent),
+                " must have round 0: its receiver may ",
+                "lead this term, and would take it for an answer to a new heartbeat");
+}
+
 Result StepWatch::CheckMessages(const raft::RaftCore& core,
                                 const std::vector<const raft::Message*>& sent) {
-  for (const raft::Message& due : due_) {
-    const auto says_it = [&due](const auto* one) { return step_watch::Says(*one, due, true); };
-    if (due.term < core.term() || std::any_of(sent.begin(), sent.end(), says_it)) continue;
-    return Wrong(Concat("it must send ", step_watch::DescribeAll(due), ", but does not"));
+  for (const Due& due : due_) {
+    const auto says_it = [&](const auto* one) { return step_watch::Says(*one, due.message, true); };
+    if (due.message.term < core.term() || std::any_of(sent.begin(), sent.end(), says_it)) continue;
+    return Wrong(due.promise, "it must send ", step_watch::DescribeAll(due.message),
+                 ", but does not");
   }
   for (const raft::Message* one : sent) {
-    if (one->to == core.id()) return Wrong(Concat("it sends ", Describe(*one), " to itself"));
+    if (may_refuse_.contains(one->to) && step_watch::IsRefusal(*one)) continue;
+    if (one->to == core.id()) {
+      return Wrong(raft::IsFromLeader(*one) ? promise::kPropose : promise::kCampaign, "it sends ",
+                   Describe(*one), " to itself");
+    }
     if (!raft::IsResponse(*one) || raft::Is<raft::PreVoteResponse>(*one)) continue;
-    const auto is_it = [one](const auto& due) { return step_watch::Says(*one, due, false); };
+    const auto is_it = [one](const auto& due) {
+      return step_watch::Says(*one, due.message, false);
+    };
     if (std::any_of(due_.begin(), due_.end(), is_it)) {
-      if (Result finding = step_watch::CheckRound(*one, due_)) return finding;
+      if (Result finding = CheckRound(*one)) return finding;
       continue;
     }
-    if (may_refuse_.contains(one->to) && step_watch::IsRefusal(*one)) continue;
-    const auto is_near = [one](const auto& due) { return due.to == one->to; };
+    const auto is_near = [one](const auto& due) { return due.message.to == one->to; };
     const auto near = std::find_if(due_.rbegin(), due_.rend(), is_near);
-    return Wrong(Concat("it sends ", step_watch::DescribeAll(*one),
-                        near == due_.rend() ? ", which answers no request"
-                                            : ", but must send " + step_watch::DescribeAll(*near)));
+    const std::string sends = "it sends " + step_watch::DescribeAll(*one);
+    if (near == due_.rend()) return Wrong(promise::kResponse, sends + ", which answers no request");
+    return Wrong(near->promise,
+                 sends + ", but must send " + step_watch::DescribeAll(near->message));
   }
   due_.clear();
   may_refuse_.clear();
@@ -291,6 +322,7 @@ Result StepWatch::CheckMessages(const raft::RaftCore& core,
 
 void StepWatch::Check(const raft::RaftCore& core, const Effects& effects, Cause cause) {
   if (!finding_) Note(core, CheckState(core, effects), cause);
+  role_promise_ = promise::kRoles;
 }
 
 void StepWatch::Note(const raft::RaftCore& core, Result finding, Cause cause) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/strings.h"
+#include "graders/raft/promises.h"
 
 namespace tinykv::grading {
 
@@ -54,11 +55,12 @@ TransferWatch::Result TransferWatch::OnProposal(const raft::RaftCore& leader, bo
   if (ticks < ticks_max && leader.members().contains(target)) {
     if (!is_accepted) return std::nullopt;
     return RaftViolation{"NoProposalsInTransfers",
-                         which + " accepts a proposal: during a transfer, the log must not grow"};
+                         which + " accepts a proposal: during a transfer, the log must not grow",
+                         promise::kNoProposals};
   }
   if (is_accepted || !otherwise) return otherwise;
   if (ticks < 2 * ticks_max) return std::nullopt;
-  return RaftViolation{"TransfersEnd", which + " still refuses proposals"};
+  return RaftViolation{"TransfersEnd", which + " still refuses proposals", promise::kTransferEnds};
 }
 
 void TransferWatch::OnReady(raft::PeerId id) {
@@ -86,7 +88,8 @@ TransferWatch::Result TransferWatch::OnSend(const raft::Message& message,
   return RaftViolation{"TargetsHaveTheLog",
                        Concat("member ", message.from, " tells member ", message.to,
                               " to start an election, but member ", message.to, " lacks entry ",
-                              index, ", so the others may refuse their votes")};
+                              index, ", so the others may refuse their votes"),
+                       promise::kTimeoutNow};
 }
 
 void TransferWatch::OnEnd(raft::PeerId id) {

@@ -8,6 +8,7 @@
 #include "common/base/status.h"
 #include "graders/stage2/kv_steps.h"
 #include "graders/stage2/kv_tasks.h"
+#include "graders/stage2/store_promises.h"
 #include "graders/task/weighted.h"
 #include "stage2-raftkv/raftstore/proposals.h"
 #include "stage2-raftkv/raftstore/region.h"
@@ -40,20 +41,21 @@ struct Ledger {
     const auto request = waiting.extract(key);
     if (found) return;
     if (request.empty()) {
-      found = Wrong(Concat(call, " answers a request for the second time"));
+      found = Wrong(promise::kAnswersOnce, call, " answers a request for the second time");
     } else if (request.mapped().due == Due::kNo) {
-      found = Wrong(Concat(call, " answers ", request.mapped().name, " with \"", answer,
-                           "\", but it must still wait"));
+      found = Wrong(promise, call, " answers ", request.mapped().name, " with \"", answer,
+                    "\", but it must still wait");
     } else if (answer != request.mapped().answer) {
-      found = Wrong(Concat(call, " must answer ", request.mapped().name, " with \"",
-                           request.mapped().answer, "\", not with \"", answer, '"'));
+      found = Wrong(promise, call, " must answer ", request.mapped().name, " with \"",
+                    request.mapped().answer, "\", not with \"", answer, '"');
     } else if (size > waiting.size()) {
       found = Wrong(
+          promise::kTakeOut,
           "a callback is still in its queue while it runs: remove it first, because it may use the "
           "queue again");
     } else if (request.mapped().due == Due::kNotYet) {
-      found = Remark(Concat(call, " answers ", request.mapped().name, " with \"", answer,
-                            "\", but it must still wait: another leader may commit this entry"));
+      found = Remark(promise, call, " answers ", request.mapped().name, " with \"", answer,
+                     "\", but it must still wait: another leader may commit this entry");
     }
     ++answers;
   }
@@ -63,18 +65,19 @@ struct Ledger {
     if (found) return found;
     for (auto& [key, request] : waiting) {
       if (std::exchange(request.due, Due::kNo) != Due::kYes) continue;
-      return Stuck(Concat(call, " must answer ", request.name, " with \"", request.answer,
-                          "\", but does not"));
+      return Stuck(promise, call, " must answer ", request.name, " with \"", request.answer,
+                   "\", but does not");
     }
     if (size == waiting.size()) return std::nullopt;
-    return Wrong(Concat("after ", call, ", size() is ", size, ", but ",
-                        Counted(waiting.size(), "request"), " have no answer"));
+    return Wrong(promise::kSize, "after ", call, ", size() is ", size, ", but ",
+                 Counted(waiting.size(), "request"), " have no answer");
   }
 
   std::map<uint64_t, Request> waiting;
   uint64_t added = 0;  // the key of the last request
   uint64_t answers = 0;
   std::string call;  // the call that is running
+  Promise promise;   // its contract
   Result found;
 };
 
@@ -84,7 +87,8 @@ class Session {
   explicit Session(RandomSteps& steps) : steps_(steps), tick_(steps.Origin(kOriginMax)) {}
 
   // Begins a call. If `may_add` is true, its first answers sometimes add a new request.
-  void Call(std::string call, bool may_add) {
+  void Call(const Promise& promise, std::string call, bool may_add) {
+    ledger_.promise = promise;
     adds_left_ = may_add && steps_.OneIn(3) && steps_.Keeps() ? 2 : 0;
     steps_.Say(call + (adds_left_ > 0 ? "; its first two answers each call Add()" : ""));
     ledger_.call = std::move(call);
@@ -142,7 +146,8 @@ class Proposals : Session {
     }
     last_.index = std::max(last_.index, committed_.index) + steps_.Jump(0, 1);
     const uint64_t count = DrawCount();
-    Call(Concat("Add() of ", Counted(count, "command"), " from entry ", last_.index + 1,
+    Call(promise::kAddProposal,
+         Concat("Add() of ", Counted(count, "command"), " from entry ", last_.index + 1,
                 " of term ", last_.term, " on, at tick ", tick_),
          false);
     for (uint64_t i = 0; i < count; ++i) Add(/*is_first=*/i == 0);
@@ -186,7 +191,7 @@ class Proposals : Session {
 
   void Commit() {
     committed_ = DrawCommitted();
-    Call(Concat("Take(entry ", raft::ToString(committed_), ')'), true);
+    Call(promise::kTake, Concat("Take(entry ", raft::ToString(committed_), ')'), true);
     std::optional<uint64_t> match;
     Due due = Due::kYes;
     for (auto& [key, request] : ledger_.waiting) {
@@ -210,7 +215,7 @@ class Proposals : Session {
   }
 
   void GiveUp(uint64_t deadline) {
-    Call(Concat("GiveUp(tick ", deadline, ')'), deadline <= tick_);
+    Call(promise::kGiveUpProposals, Concat("GiveUp(tick ", deadline, ')'), deadline <= tick_);
     for (auto& [key, request] : ledger_.waiting) {
       if (request.tick < deadline) request.due = Due::kYes;
     }
@@ -266,7 +271,8 @@ class Reads : Session {
 
   void AddSome() {
     const uint64_t count = DrawCount();
-    Call(Concat("Add() of ", Counted(count, "read"), " from read ", ledger_.added + 1,
+    Call(promise::kReadWaits,
+         Concat("Add() of ", Counted(count, "read"), " from read ", ledger_.added + 1,
                 " on, at tick ", tick_),
          false);
     for (uint64_t i = 0; i < count; ++i) Add();
@@ -288,9 +294,9 @@ class Reads : Session {
           if (refusing_all_) Expect(ledger_.added, *refusing_all_, Due::kMaybe);
         });
     if (!at_raft_.try_emplace(number, key).second && !ledger_.found) {
-      ledger_.found = Wrong(Concat("Add() returns the number ", number, " for read ", key,
-                                   ", but Raft may still answer read ", at_raft_.at(number),
-                                   " with this number"));
+      ledger_.found =
+          Wrong(promise::kLateAnswer, "Add() returns the number ", number, " for read ", key,
+                ", but Raft may still answer read ", at_raft_.at(number), " with this number");
     }
     return number;
   }
@@ -315,7 +321,8 @@ class Reads : Session {
     const uint64_t count = steps_.OneIn(4) && steps_.Keeps() ? at_raft_.size() : 1;
     auto read = std::next(at_raft_.begin(), steps_.Below(at_raft_.size() + 1) / 2);
     if (read == at_raft_.end()) return;
-    Call(Concat("Confirm() of read ", read->second, count > 1 ? " and the following ones" : "",
+    Call(promise::kReadWaits,
+         Concat("Confirm() of read ", read->second, count > 1 ? " and the following ones" : "",
                 " with index ", index),
          false);
     for (uint64_t i = 0; i < count && read != at_raft_.end(); ++i, read = at_raft_.erase(read)) {
@@ -334,7 +341,7 @@ class Reads : Session {
     region_ = steps_.Region(steps_.Below(3) + 1);
     region_.set_start_key(steps_.Bytes({.high = 4, .usual = 1}));
     region_.set_end_key(region_.start_key() + 'z');
-    Call(Concat("Serve(", applied_, ')'), true);
+    Call(promise::kServe, Concat("Serve(", applied_, ')'), true);
     for (const auto& [key, request] : ledger_.waiting) {
       if (request.is_confirmed && request.id.index <= applied_) Expect(key, region_);
     }
@@ -350,7 +357,7 @@ class Reads : Session {
   void RefuseOne() {
     if (at_raft_.empty()) return;
     const auto [number, key] = *std::next(at_raft_.begin(), steps_.Below(at_raft_.size()));
-    Call(Concat("Refuse() of read ", key), true);
+    Call(promise::kReadDone, Concat("Refuse() of read ", key), true);
     Refuse(number, DrawError());
   }
 
@@ -358,7 +365,7 @@ class Reads : Session {
   void PassMany() {
     if (ledger_.waiting.size() > 20) return;
     const uint64_t count = steps_.Count({.low = 1, .high = 66'000, .usual = 2, .rare = 24});
-    Call(Concat("Add() and then Refuse() of ", Counted(count, "read")), false);
+    Call(promise::kReadDone, Concat("Add() and then Refuse() of ", Counted(count, "read")), false);
     const absl::Status why = DeadlineExceeded("no");
     for (uint64_t i = 0; i < count && !ledger_.found; ++i) Refuse(Add(), why);
   }
@@ -366,7 +373,7 @@ class Reads : Session {
   void GiveUp() {
     const uint64_t deadline = DrawDeadline();
     const absl::Status why = DrawError();
-    Call(Concat("GiveUp(tick ", deadline, ')'), true);
+    Call(promise::kGiveUpReads, Concat("GiveUp(tick ", deadline, ')'), true);
     for (const auto& [key, request] : ledger_.waiting) {
       if (!request.is_confirmed && request.tick < deadline) Expect(key, why);
     }
@@ -375,7 +382,7 @@ class Reads : Session {
 
   void RefuseAll() {
     const absl::Status why = DrawError();
-    Call("RefuseAll()", true);
+    Call(promise::kReadDone, "RefuseAll()", true);
     for (const auto& [key, request] : ledger_.waiting) Expect(key, why);
     refusing_all_ = why;
     reads_.RefuseAll(why);

@@ -9,6 +9,7 @@
 #include "common/base/status.h"
 #include "graders/stage2/kv_steps.h"
 #include "graders/stage2/kv_tasks.h"
+#include "graders/stage2/store_promises.h"
 #include "graders/task/weighted.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/compact_log.h"
@@ -43,7 +44,7 @@ class Session {
   }
 
   Result Run() {
-    if (absl::Status status = Begin(); !status.ok()) return Wrong(status.ToString());
+    if (absl::Status status = Begin(); !status.ok()) return FailedCall("the start fails", status);
     while (steps_.Next()) {
       bytes_ = 0;
       uint64_t count = steps_.Draw({.low = 1, .high = 300, .usual = 4, .rare = 64});
@@ -104,8 +105,8 @@ class Session {
     const Committed& entry = is_known ? At(id.index) : log_[0];
     if (id.term != entry.entry.term || !handled_.insert(id.index).second ||
         request.SerializeAsString() != entry.command.admin_request().SerializeAsString()) {
-      found_ = Wrong(Concat("the handler of an admin command is called for entry ",
-                            raft::ToString(id), " twice, or with another entry's id or request"));
+      found_ = Wrong(promise::kHandler, "the handler of an admin command is called for entry ",
+                     raft::ToString(id), " twice, or with another entry's id or request");
     }
     TKV_RETURN_IF_ERROR(raftstore::AddWrites(entry.writes, effect.batch));
     if (entry.handler_fails) return FailedPrecondition("the handler refuses the command");
@@ -261,10 +262,12 @@ class Session {
     if (found_ || (has_failed_ && failure > 0)) return found_;
     for (; applied_ < Last().entry.index; ++applied_) {
       const auto answer = answers->find(applied_ + 1);
-      if (answer == answers->end()) return Stuck(Concat("entry ", applied_ + 1, " got no answer"));
+      if (answer == answers->end())
+        return Stuck(promise::kAnswersOnce, "entry ", applied_ + 1, " got no answer");
       if (Result found = CheckAnswer(At(applied_ + 1), answer->second)) return found;
     }
-    return CheckKvState(bench_, Last().after, Concat("after entry ", applied_));
+    return CheckKvState(promise::kAppliedOnce, bench_, Last().after,
+                        Concat("after entry ", applied_));
   }
 
   Result CheckAnswer(const Committed& entry, const absl::Status& answer) const {
@@ -278,26 +281,32 @@ class Session {
                answer.ok() ? "OK" : Concat('"', KindOf(answer), "\": ", MessageOf(answer)));
     const bool compacts =
         compacts_ && entry.command.admin_request().cmd_type() == raft_cmdpb::CompactLog;
-    return answer.ok() || entry.errors.empty() || compacts ? Wrong(sentence) : Remark(sentence);
+    const Promise& promise = compacts      ? promise::kCompacts
+                             : answer.ok() ? promise::kRefuses
+                                           : promise::kAllOrNothing;
+    return answer.ok() || entry.errors.empty() || compacts
+               ? Wrong(promise, sentence)
+               : Remark(promise::kErrorsUnchanged, sentence);
   }
 
   // Cuts the power. Afterwards, the data must match the stored applied index.
   Result Crash() {
     steps_.Say("the power fails; the lost entries are applied again");
     bench_.FailPower();
-    if (absl::Status status = bench_.Open(); !status.ok()) return Wrong(status.ToString());
+    if (absl::Status status = bench_.Open(); !status.ok())
+      return FailedCall("Open() fails", status);
     const auto state = bench_.ApplyState(Last().after.region.region.id());
-    if (!state.ok()) return Wrong(state.status().ToString());
+    if (!state.ok()) return FailedCall("the apply state is unreadable", state.status());
     const raft::Index applied = state->applied_index();
     if (applied < deleted_to_) {
-      return Wrong(Concat("after a power failure, the entries up to ", applied,
-                          " are applied, but those up to ", deleted_to_,
-                          " were deleted from the log: the entries in between are lost"));
+      return Wrong(promise::kDurable, "after a power failure, the entries up to ", applied,
+                   " are applied, but those up to ", deleted_to_,
+                   " were deleted from the log: the entries in between are lost");
     }
     Start(applied);
     CountWork("power failures");
     const std::string when = Concat("after a power failure, with entry ", applied, " applied");
-    const Result found = CheckKvState(bench_, At(applied).after, when);
+    const Result found = CheckKvState(promise::kAppliedOnce, bench_, At(applied).after, when);
     return found ? found : ApplyAll(0);
   }
 

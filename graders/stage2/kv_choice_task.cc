@@ -6,6 +6,7 @@
 
 #include "graders/stage2/kv_steps.h"
 #include "graders/stage2/kv_tasks.h"
+#include "graders/stage2/store_promises.h"
 #include "stage2-raftkv/raftstore/compact_log.h"
 
 namespace tinykv::grading {
@@ -62,23 +63,27 @@ Result CheckChoice(RandomSteps& steps) {
   const raft::RaftCore core = Leader(first, applied + 2, self, matches);
   const auto chosen = raftstore::ChooseCompaction(core, applied, is_far_too_long);
   const raft::Index index = chosen ? chosen->index : first.index;
-  const auto wrong = [&](const char* why) {
-    return Wrong(Concat("the log begins after entry ", first.index, ", and is applied up to ",
-                        applied, is_far_too_long ? "; it is far too long" : "",
-                        ". The logs of the other members end at:", text.empty() ? " none" : text,
-                        ". ChooseCompaction() returns ",
-                        chosen ? raft::ToString(*chosen) : "nothing", ", but ", why));
+  const auto wrong = [&](const Promise& promise, const std::string& why) {
+    return Wrong(promise, "the log begins after entry ", first.index, ", and is applied up to ",
+                 applied, is_far_too_long ? "; it is far too long" : "",
+                 ". The logs of the other members end at:", text.empty() ? " none" : text,
+                 ". ChooseCompaction() returns ", chosen ? raft::ToString(*chosen) : "nothing",
+                 ", but ", why);
   };
   CountWork("chosen compactions");
-  if (chosen &&
-      (index <= first.index || index > applied || core.log().TermAt(index) != chosen->term)) {
-    return wrong("this is not an applied entry of the log");
+  if (chosen && index <= first.index)
+    return wrong(promise::kChosen, "this entry is already deleted");
+  if (index > applied) return wrong(promise::kCommonEntry, "this entry is not applied");
+  if (const raft::Term term = first.term + index - first.index; chosen && chosen->term != term) {
+    return wrong(promise::kChosenTerm, Concat("the term of this entry is ", term));
   }
-  if (index < common) return wrong("no member needs the next entry");
+  if (index < common) return wrong(promise::kCommonEntry, "no member needs the next entry");
   if (is_far_too_long) {
-    return index - first.index >= length / 2 ? Result() : wrong("half of the log must go");
+    return index - first.index >= length / 2 ? Result()
+                                             : wrong(promise::kHalfGoes, "half of the log must go");
   }
-  return chosen && index > common ? wrong("a member would need a snapshot") : Result();
+  return chosen && index > common ? wrong(promise::kCommonEntry, "a member would need a snapshot")
+                                  : Result();
 }
 
 Result Run(RandomSteps& steps) {

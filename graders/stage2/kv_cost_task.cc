@@ -8,6 +8,7 @@
 #include "graders/sim/sim_clock.h"
 #include "graders/sim/sim_executor.h"
 #include "graders/stage2/kv_tasks.h"
+#include "graders/stage2/store_promises.h"
 #include "graders/stage2/write_meter.h"
 
 namespace tinykv::grading {
@@ -36,7 +37,7 @@ class Cluster {
     if (Result found = Start()) return found;
     uint64_t leader = 0;
     for (const uint64_t id : setup_.stores) leader = At(id).TermLed() ? id : leader;
-    if (leader == 0) return Stuck("there is no leader after ten seconds");
+    if (leader == 0) return Stuck(promise::kElects, "there is no leader after ten seconds");
     const uint64_t distant = leader % 3 + 1;
     world_.network().SetLink(leader, distant, WriteMeter::Link(kFar));
     world_.network().SetLink(distant, leader, WriteMeter::Link(kFar));
@@ -45,7 +46,7 @@ class Cluster {
       Write(At(leader), number, std::move(data));
     });
     if (exception_) std::rethrow_exception(exception_);
-    if (!error_.ok()) return Wrong(Concat("a write fails: ", MessageOf(error_)));
+    if (!error_.ok()) return FailedCall("a write fails", error_);
     for (const uint64_t id : setup_.stores) {
       if (Result found = CheckContent(At(id))) return found;
     }
@@ -70,7 +71,7 @@ class Cluster {
     for (const uint64_t id : setup_.stores) world_.Start(id);
     world_.RunFor(std::chrono::seconds(10));
     for (const uint64_t id : setup_.stores) error_.Update(At(id).error());
-    return error_.ok() ? Result() : Wrong(Concat("a store does not start: ", MessageOf(error_)));
+    return error_.ok() ? Result() : FailedCall("a store does not start", error_);
   }
 
   void Write(StoreProcess& leader, size_t number, std::string data) {
@@ -87,8 +88,8 @@ class Cluster {
   Result CheckContent(StoreProcess& store) {
     const auto content = ContentOf(store.kv_engine(), {});
     if (content.ok() && *content == expected_) return std::nullopt;
-    return Wrong(
-        Concat("in the end, store ", store.id(), " does not have exactly what was written"));
+    return Wrong(promise::kAppliedOnce, "in the end, store ", store.id(),
+                 " does not have exactly what was written");
   }
 
   uint64_t Syncs() {

@@ -10,6 +10,7 @@
 #include "graders/cluster/store_process.h"
 #include "graders/stage2/kv_steps.h"
 #include "graders/stage2/kv_tasks.h"
+#include "graders/stage2/store_promises.h"
 #include "graders/task/weighted.h"
 #include "stage2-raftkv/raft/wire.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
@@ -92,8 +93,8 @@ class Session {
  private:
   const raft::RaftCore& core() const { return peer_->core(); }
   bool leads() const { return core().role() == raft::Role::kLeader; }
-  void Fail(std::string sentence) {
-    if (!found_) found_ = Wrong(std::move(sentence));
+  void Fail(const Promise& promise, std::string sentence) {
+    if (!found_) found_ = Wrong(promise, std::move(sentence));
   }
 
   void DrawOptions() {
@@ -261,23 +262,26 @@ class Session {
                             .moves_boundaries = command.request.has_admin_request(),
                             .accepted_tick = tick_});
       command.done = [this, number](absl::Status status) {
-        if (proposals_[number].answer) Fail(Concat("command ", number, " is answered twice"));
+        if (proposals_[number].answer)
+          Fail(promise::kAnswersOnce, Concat("command ", number, " is answered twice"));
         proposals_[number].answer = std::move(status);
         proposals_[number].answered_at = NextRunPoint();
       };
       peer_->Accept(std::move(command));
       proposals_[number].accepted_at = NextRunPoint();
-      CheckAnswer(number, error, "Propose()");
+      CheckAnswer(promise::kQueues, number, error, "Propose()");
       if (error.empty()) queued_.push_back(number);
     }
   }
 
   // Checks the answer to a command. `kind` is "" if it must still wait.
-  void CheckAnswer(size_t number, const std::string& kind, const char* call) {
+  void CheckAnswer(const Promise& promise, size_t number, const std::string& kind,
+                   const char* call) {
     const std::optional<absl::Status>& answer = proposals_[number].answer;
     const std::string found = answer ? KindOf(*answer) : "";
     if (found != kind && !found_) {
-      Fail(Concat("after ", call, ", command ", number, " must ",
+      Fail(promise,
+           Concat("after ", call, ", command ", number, " must ",
                   kind.empty() ? "wait" : Concat("have the answer \"", kind, '"'), ", but ",
                   answer ? Concat("it has \"", found, "\": ", MessageOf(*answer)) : "it waits"));
       // A wrong answer or a lost callback is noticed late, so the report names the functions that
@@ -291,8 +295,8 @@ class Session {
     const absl::Status wanted =
         raftstore::NotLeader(region_.id(), raftstore::FindPeer(region_, core().leader()));
     if (*answer == wanted || found_) return;
-    found_ = Remark(
-        Concat(call, " must answer \"", MessageOf(wanted), "\", not \"", MessageOf(*answer), '"'));
+    found_ = Remark(promise, call, " must answer \"", MessageOf(wanted), "\", not \"",
+                    MessageOf(*answer), '"');
     if (found_) found_->point = proposals_[number].answered_at;
   }
 
@@ -308,9 +312,11 @@ class Session {
       for (const size_t number : appended_) {
         const Proposal& proposal = proposals_[number];
         const uint64_t timeout = options_.request_timeout_ticks;
-        if (tick_ <= proposal.accepted_tick + timeout) CheckAnswer(number, "", "a short wait");
+        if (tick_ <= proposal.accepted_tick + timeout)
+          CheckAnswer(promise::kTimeout, number, "", "a short wait");
         if (!leads() && tick_ > *proposal.appended_tick + timeout) {
-          CheckAnswer(number, "stale command", "request_timeout_ticks on a follower");
+          CheckAnswer(promise::kTimeout, number, "stale command",
+                      "request_timeout_ticks on a follower");
         }
       }
     }
@@ -321,12 +327,17 @@ class Session {
     std::vector<raft::Payload> data;
     for (const size_t number : queued_) data.emplace_back(proposals_[number].data);
     const raft::Index end = core().log().last_index();
-    const bool is_refused = !data.empty() && !copy.Propose(raft::EntryType::kNormal, data).ok();
-    const raft::Ready ready = copy.HasReady() ? copy.TakeReady() : raft::Ready();
     lsm::WriteBatch batch;
     bool must_sync = false;
     std::vector<raftstore::ApplyEntries> committed;
     const bool writes = peer_->BeginWrite(batch, &must_sync, committed);
+    std::vector<raft::Payload> logged;  // The commands of one turn may have any order.
+    for (raft::Index index = end + 1; index <= core().log().last_index(); ++index) {
+      logged.push_back(core().log().At(index).data);
+    }
+    if (std::ranges::is_permutation(logged, data)) data = logged;
+    const bool is_refused = !data.empty() && !copy.Propose(raft::EntryType::kNormal, data).ok();
+    const raft::Ready ready = copy.HasReady() ? copy.TakeReady() : raft::Ready();
     CheckProposed(copy, end, is_refused);
     CheckSent(ready, /*is_early=*/true);
     if (writes) peer_->EndWrite();
@@ -343,13 +354,14 @@ class Session {
       is_same = log.At(index) == copy.log().At(index);
     }
     if (!is_same && !found_) {
-      Fail(Concat("ProposeAll() must pass the data of ", Counted(queued_.size(), "command"),
-                  " to Raft in one call and in their order, after which the log ends with entry ",
+      Fail(promise::kProposeAll,
+           Concat("ProposeAll() must pass the data of ", Counted(queued_.size(), "command"),
+                  " to Raft in one call, after which the log ends with entry ",
                   copy.log().last_index(), "; but it has other entries, up to ", log.last_index()));
       found_ = FoundLate(*std::move(found_));  // The rest of the turn has run after ProposeAll().
     }
     for (const size_t number : std::exchange(queued_, {})) {
-      CheckAnswer(number,
+      CheckAnswer(promise::kProposeAll, number,
                   !is_refused ? ""
                   : leads()   ? "server is busy"
                               : "not leader",
@@ -360,9 +372,9 @@ class Session {
       appended_.push_back(number);
       if (!found_ && proposals_[number].moves_boundaries &&
           views_.Find(0)->HoldsLease(clock_.Now())) {
-        Fail(
-            "the leader keeps its lease after a command that moves boundaries: Propose() must "
-            "queue the `request` of an admin command, too");
+        Fail(promise::kQueues,
+             "the leader keeps its lease after a command that moves boundaries: Propose() must "
+             "queue the `request` of an admin command, too");
         found_->point = proposals_[number].accepted_at;
       }
     }
@@ -378,13 +390,15 @@ class Session {
       const auto found =
           std::find(sent.rbegin(), sent.rend(), raft::FromWire(raft::ToWire(message)));
       if (found == sent.rend()) {
-        return Fail(Concat("the Ready has \"", raft::ToString(message), "\" for peer ", message.to,
+        return Fail(promise::kSends,
+                    Concat("the Ready has \"", raft::ToString(message), "\" for peer ", message.to,
                            ", which must be sent ", when, ", but is not"));
       }
       sent.erase(std::next(found).base());
     }
     if (sent.empty()) return;
-    Fail(Concat("the peer sends \"", raft::ToString(sent.back()), "\" to peer ", sent.back().to,
+    Fail(promise::kSends,
+         Concat("the peer sends \"", raft::ToString(sent.back()), "\" to peer ", sent.back().to,
                 ' ', when, ", but each message must be sent once, as MaySendBeforeSync() says"));
   }
 
@@ -398,9 +412,10 @@ class Session {
       const auto own = waiting.find(entry.data.view());
       if (done) done(absl::OkStatus());
       if (own != waiting.end()) {
-        CheckAnswer(own->second, "OK", "its entry is applied");
+        CheckAnswer(promise::kTake, own->second, "OK", "its entry is applied");
       } else if (done) {
-        Fail(Concat("entry ", entry.index, " is applied with the callback of another command"));
+        Fail(promise::kTake,
+             Concat("entry ", entry.index, " is applied with the callback of another command"));
       }
     }
     const raft::Entry& last = entries.entries.back().entry;

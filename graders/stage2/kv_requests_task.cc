@@ -15,6 +15,7 @@
 #include "graders/sim/world.h"
 #include "graders/stage2/kv_steps.h"
 #include "graders/stage2/kv_tasks.h"
+#include "graders/stage2/store_promises.h"
 #include "graders/task/weighted.h"
 #include "stage2-raftkv/raft/wire.h"
 
@@ -42,7 +43,8 @@ class Scene {
   }
 
   Result Run() {
-    if (absl::Status status = StartStores(); !status.ok()) return Wrong(status.ToString());
+    if (absl::Status status = StartStores(); !status.ok())
+      return FailedCall("a store does not start", status);
     Result found = Elect(1);
     while (!found && steps_.Next()) {
       enum Action { kValid, kWrongContext, kWrongSize, kNewVersion, kDeafLeader, kFailingDisk };
@@ -139,8 +141,8 @@ class Scene {
   Result Elect(uint64_t store) {
     candidate_ = store;
     if (world_.RunUntil([&] { return IsQuiet(store); }, kTimeLimit)) return std::nullopt;
-    return Stuck(
-        Concat("only store ", store, " asks for votes, but it does not become the leader"));
+    return Stuck(promise::kElects, "only store ", store,
+                 " asks for votes, but it does not become the leader");
   }
 
   // Draws a valid write set and a right context for store 1.
@@ -233,7 +235,14 @@ class Scene {
     processes_.at(1)->store().Propose(std::move(command), [](const absl::Status&) {});
     ++end_;
     commands_ = 1;
-    return Write(1, "epoch not match");
+    StartWrite(1);
+    Finish([this] { return answer_.has_value() && IsQuiet(1); });
+    // The commands of one turn may enter the log in any order.
+    raft_cmdpb::RaftCmdRequest first;
+    const bool is_early = log().last_index() > end_ &&
+                          first.ParseFromString(std::string(log().At(end_).data.view())) &&
+                          !first.has_admin_request();
+    return EndWrite(is_early ? "OK" : "epoch not match", is_early);
   }
 
   // The handlers get their answers only when the store leads again, and could propose once more.
@@ -261,13 +270,13 @@ class Scene {
     StartRead(1);
     StartRead(1);
     Finish([this] { return readers_.size() == 2; });
-    if (readers_.size() < 2) return Stuck("Reader() does not return");
+    if (readers_.size() < 2) return Stuck(promise::kAnswersOnce, "Reader() does not return");
     for (const ReaderOrError& reader : std::exchange(readers_, {})) {
       if (RegionErrorOf(reader.status())) continue;
-      return Wrong(
-          Concat("the leader has no lease, and no other store has confirmed the read, so "
-                 "Reader() must return a region error, not ",
-                 KindOf(reader.status())));
+      return Wrong(promise::kReadIndex,
+                   "the leader has no lease, and no other store has confirmed the read, so "
+                   "Reader() must return a region error, not ",
+                   KindOf(reader.status()));
     }
     deaf_ = 0;
     return Elect(1);
@@ -279,13 +288,14 @@ class Scene {
     world_.RunUntil([this] { return log().stable() > end_; }, kTimeLimit);
     world_.machine(1).disk().SetFaults({.failed_change = sim::FaultPlan::Failure{.at = 1}});
     Finish([this] { return answer_.has_value(); });
-    if (!answer_) return Stuck("the kv engine has failed, and Write() does not return");
+    if (!answer_)
+      return Stuck(promise::kAnswersOnce, "the kv engine has failed, and Write() does not return");
     const auto error = RegionErrorOf(*answer_);
     if (!answer_->ok() && (!error || error->has_stale_command())) return std::nullopt;
-    return Wrong(
-        Concat("the kv engine has failed to apply a committed write, so Write() must "
-               "return its error, not \"",
-               KindOf(*answer_), '"'));
+    return Wrong(promise::kWrite,
+                 "the kv engine has failed to apply a committed write, so Write() must "
+                 "return its error, not \"",
+                 KindOf(*answer_), '"');
   }
 
   // Runs the stores and the handlers until `is_done` holds.
@@ -334,7 +344,9 @@ class Scene {
   // Checks the result of Write(), the number of its entries, and the data.
   Result EndWrite(const std::string& kind, bool is_applied) {
     Finish([this] { return answer_.has_value(); });
-    if (!answer_) return Stuck(Concat("Write() must return \"", kind, "\", but does not return"));
+    if (!answer_)
+      return Stuck(promise::kAnswersOnce, "Write() must return \"", kind,
+                   "\", but does not return");
     for (const Modify& change : writes_.modifies()) {
       if (!is_applied) break;
       const std::string place = PlaceOf(static_cast<uint64_t>(change.column_family), change.key);
@@ -346,27 +358,28 @@ class Scene {
     for (raft::Index i = end_ + 1; i <= log().last_index(); ++i)
       commands += !log().At(i).data.empty();
     if (commands > 1) {
-      return Wrong(Concat("one Write() has put ", commands,
-                          " commands into the log: it must "
-                          "propose the whole set as one command, and never repeat it"));
+      return Wrong(promise::kOneEntry, "one Write() has put ", commands,
+                   " commands into the log: it must "
+                   "propose the whole set as one command, and never repeat it");
     }
     if (KindOf(*answer_) != kind) {
-      return Wrong(Concat("Write() must return \"", kind, "\", but returns \"", KindOf(*answer_),
-                          "\" ", MessageOf(*answer_)));
+      return Wrong(promise::kWrite, "Write() must return \"", kind, "\", but returns \"",
+                   KindOf(*answer_), "\" ", MessageOf(*answer_));
     }
     CountWork("single writes");
     if (commands == commands_) return std::nullopt;
-    return Wrong(Concat("Write() returns \"", kind, "\", but the log has got ",
-                        Counted(commands, "command")));
+    return Wrong(promise::kAnswersOnce, "Write() returns \"", kind, "\", but the log has got ",
+                 Counted(commands, "command"));
   }
 
   Result Read(uint64_t store, const std::string& kind) {
     StartRead(store);
     Finish([this] { return !readers_.empty(); });
-    if (readers_.empty()) return Stuck("Reader() does not return");
+    if (readers_.empty()) return Stuck(promise::kAnswersOnce, "Reader() does not return");
     const ReaderOrError reader = std::move(std::exchange(readers_, {}).front());
     if (KindOf(reader.status()) == kind) return reader.ok() ? CheckReader(**reader) : Result();
-    return Wrong(Concat("Reader() must return \"", kind, "\", but returns \"",
+    return Wrong(kind == "OK" ? promise::kReader : promise::kReaderErrors,
+                 Concat("Reader() must return \"", kind, "\", but returns \"",
                         KindOf(reader.status()), "\" ", MessageOf(reader.status())));
   }
 
@@ -379,11 +392,12 @@ class Scene {
       }
     }
     const std::string difference = DifferenceOf(content, content_);
-    if (!difference.empty()) return Wrong("for the last reader, the pair " + difference);
+    if (!difference.empty())
+      return Wrong(promise::kReader, "for the last reader, the pair " + difference);
     const std::string context = ProtoText(reader.context());
     if (context == ProtoText(FullContext())) return std::nullopt;
-    return Wrong(Concat("the context() of the reader must be {", ProtoText(FullContext()),
-                        "}, but it is {", context, '}'));
+    return Wrong(promise::kReaderContext, "the context() of the reader must be {",
+                 ProtoText(FullContext()), "}, but it is {", context, '}');
   }
 
   RandomSteps& steps_;

@@ -15,6 +15,7 @@
 #include "graders/sim/sim_file_system.h"
 #include "graders/stage2/kv_steps.h"
 #include "graders/stage2/kv_tasks.h"
+#include "graders/stage2/store_promises.h"
 #include "graders/task/weighted.h"
 #include "stage2-raftkv/raft/wire.h"
 #include "stage2-raftkv/raftstore/peer_storage.h"
@@ -57,13 +58,13 @@ Result CompareLoaded(const LoadedPeer& found, const LoadedPeer& wanted) {
   const auto wanted_fields = FieldsOf(wanted);
   for (size_t i = 0; i < found_fields.size(); ++i) {
     if (found_fields[i].second == wanted_fields[i].second) continue;
-    return Wrong(Concat("after the restart, ", found_fields[i].first, " must be \"",
-                        wanted_fields[i].second, "\", but Load() returns \"",
-                        found_fields[i].second, '"'));
+    return Wrong(promise::kLoads, "after the restart, ", found_fields[i].first, " must be \"",
+                 wanted_fields[i].second, "\", but Load() returns \"", found_fields[i].second, '"');
   }
   const auto [has, needs] = std::ranges::mismatch(found.raft.entries, wanted.raft.entries);
   if (has == found.raft.entries.end()) return std::nullopt;
-  return Wrong(Concat("the log had ", TextOf(*needs), ", but Load() returns ", TextOf(*has)));
+  return Wrong(promise::kLoads, "the log had ", TextOf(*needs), ", but Load() returns ",
+               TextOf(*has));
 }
 
 class Session {
@@ -221,7 +222,8 @@ class Session {
     lsm::WriteBatch batch = SharedBatch();
     storage_->SaveReady(ready, batch);
     if (!ready.must_sync && batch.count() > 1) {
-      return Wrong("at most the commit index has changed, so SaveReady() must add nothing");
+      return Wrong(promise::kOnlyCommit,
+                   "at most the commit index has changed, so SaveReady() must add nothing");
     }
     if (EndsRejoin()) batch.Delete(kLogFamily, raftstore::RejoinStateKey(id()));
     if (ready.must_sync) synced_ = log().hard_state;
@@ -289,7 +291,7 @@ class Session {
   // Writes `batch`, and checks all records of the raft engine.
   Result CheckWrite(const lsm::WriteBatch& batch, const Expected& expected) {
     const absl::Status status = raft_->Write({.sync = true}, batch);
-    if (!status.ok()) return Wrong(Concat("the batch cannot be written: ", MessageOf(status)));
+    if (!status.ok()) return FailedCall("the batch cannot be written", status);
     std::map<std::string, std::string> records;
     const auto record = raft_->NewIterator({}, kLogFamily);
     for (record->SeekToFirst(); record->Valid(); record->Next()) {
@@ -299,14 +301,14 @@ class Session {
       eraftpb::Entry stored;
       stored.ParseFromString(records[LogKey(id(), entry.index)]);
       if (raft::FromWire(stored) == entry) continue;
-      return Wrong(Concat("the log has ", TextOf(entry), ", but the raft engine has ",
-                          stored.index() == 0 ? "none" : TextOf(raft::FromWire(stored))));
+      return Wrong(promise::kSaveReady, "the log has ", TextOf(entry), ", but the raft engine has ",
+                   stored.index() == 0 ? "none" : TextOf(raft::FromWire(stored)));
     }
     raft_serverpb::RaftLocalState state;
     state.ParseFromString(records[raftstore::RaftStateKey(id())]);
     if (expected.has_state && state.SerializeAsString() != RaftState().SerializeAsString()) {
-      return Wrong(Concat("the stored RaftLocalState must be {", ProtoText(RaftState()),
-                          "}, but it is {", ProtoText(state), '}'));
+      return Wrong(promise::kSaveReady, "the stored RaftLocalState must be {",
+                   ProtoText(RaftState()), "}, but it is {", ProtoText(state), '}');
     }
     const auto erase = [&](raft::Index from, const std::string& end) {
       records.erase(records.lower_bound(LogKey(id(), from)), records.lower_bound(end));
@@ -315,11 +317,14 @@ class Session {
           expected.is_clean_after ? LogKey(id(), last() + 1) : raftstore::RaftStateKey(id()));
     records.erase(raftstore::RaftStateKey(id()));
     const bool has_mark = records.erase(raftstore::RejoinStateKey(id())) > 0;
+    if (records.size() > others_.size()) {
+      return Wrong(expected.has_state ? promise::kSaveReady : promise::kDeleteLog,
+                   "the raft engine must have only the entries after ", first(),
+                   " of this log, but older or replaced ones remain");
+    }
     if (records == others_ && (has_mark || !peer_.rejoin)) return std::nullopt;
-    return Wrong(records.size() > others_.size()
-                     ? Concat("the raft engine must have only the entries after ", first(),
-                              " of this log, but older or replaced ones remain")
-                     : "the batch has lost or changed a record that does not belong to this log");
+    return Wrong(promise::kOneBatch,
+                 "the batch has lost or changed a record that does not belong to this log");
   }
 
   void FailPower() {
@@ -367,26 +372,28 @@ class Session {
   Result CheckRepair(const raft::EntryId& old_end) {
     disk_.SetFaults({});
     if (!raft_->Write({}, SharedBatch()).ok()) {
-      return Remark("a write to the raft engine has failed, but Load() returns OK");
+      return Remark(promise::kLoadErrors,
+                    "a write to the raft engine has failed, but Load() returns OK");
     }
     const raft::EntryId stored = StoredEnd();
     const raft::EntryId end{.index = last(), .term = TermAt(last())};
     if (stored == end || stored == old_end) return std::nullopt;
-    return Remark(Concat("the log ends with entry ", raft::ToString(end), ", but Load() stores ",
-                         raft::ToString(stored), " in the RaftLocalState"));
+    return Remark(promise::kSaveReady, "the log ends with entry ", raft::ToString(end),
+                  ", but Load() stores ", raft::ToString(stored), " in the RaftLocalState");
   }
 
   Result Load(const raft::EntryId& old_end, bool may_fail = false) {
     const auto loaded = raftstore::PeerStorage::Load({*raft_, *kv_}, id());
     if (!loaded.ok()) {
       if (may_fail && !absl::IsDataLoss(loaded.status())) return std::nullopt;
-      return Wrong(Concat("no record is lost, but Load() returns ", loaded.status().ToString()));
+      return Wrong(promise::kDataLoss, "no record is lost, but Load() returns ",
+                   loaded.status().ToString());
     }
     raft::HardState& hard = peer_.raft.hard_state;
     const raft::Term term = log().last_included.term;
     if (hard.term < term && loaded->raft.hard_state.term < term) {
-      if (Result found = Remark(Concat("the snapshot has term ", term, ", but Load() returns term ",
-                                       loaded->raft.hard_state.term))) {
+      if (Result found = Remark(promise::kSnapshotTerm, "the snapshot has term ", term,
+                                ", but Load() returns term ", loaded->raft.hard_state.term)) {
         return found;
       }
     } else if (hard.term < term) {
@@ -453,7 +460,8 @@ class Session {
     const bool may_be_any_error =
         damage == kApplyState || damage == kRegionState || damaged == "\xff";
     if (may_be_any_error ? !status.ok() : absl::IsDataLoss(status)) return std::nullopt;
-    return Wrong(Concat(what, ", so Load() must return kDataLoss, not ", status.ToString()));
+    return Wrong(promise::kDataLoss, what, ", so Load() must return kDataLoss, not ",
+                 status.ToString());
   }
 
   RandomSteps& steps_;

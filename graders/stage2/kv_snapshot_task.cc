@@ -7,6 +7,7 @@
 #include "graders/cluster/store_process.h"
 #include "graders/stage2/kv_steps.h"
 #include "graders/stage2/kv_tasks.h"
+#include "graders/stage2/store_promises.h"
 #include "graders/task/weighted.h"
 #include "stage2-raftkv/raft/wire.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
@@ -28,18 +29,18 @@ class Session {
     DrawRegions();
     DrawFaults();
     while (steps_.Next()) DrawPairs();
-    if (absl::Status status = Prepare(); !status.ok()) return Wrong(status.ToString());
+    if (absl::Status status = Prepare(); !status.ok()) return FailedCall("the start fails", status);
     sim::SimClock clock;
     raftstore::RateLimit no_limit(0, clock);
     raftstore::Snapshots sending(sender_.kv(), sender_.options(), kSnapshotFolder, no_limit);
     raftstore::Snapshots receiving(receiver_.kv(), receiver_.options(), kSnapshotFolder, no_limit);
     auto built = Build(sending);
-    if (!built.ok()) return Wrong(Concat("Build() fails: ", MessageOf(built.status())));
+    if (!built.ok()) return FailedCall("Build() fails", built.status());
     if (sender_.disk().List(kSnapshotFolder).value().size() != built->files->files().size()) {
-      return Wrong("WriteTable() has left a file although it returned false");
+      return Wrong(promise::kWriteTable, "WriteTable() has left a file although it returned false");
     }
     const absl::Status sent = Send(sending, *std::move(built), receiving);
-    if (!sent.ok()) return Wrong(Concat("the snapshot is refused: ", MessageOf(sent)));
+    if (!sent.ok()) return FailedCall("the snapshot is refused", sent);
     return CheckInstallation();
   }
 
@@ -214,20 +215,25 @@ class Session {
   Result CheckInstallation() {
     const KvState installed = Installed();
     if (!install_faults_.failed_change && !receiver_.disk().halted() && !is_installed_) {
-      return Stuck("the snapshot has arrived, but its installation was not reported");
+      return Stuck(promise::kReplace,
+                   "the snapshot has arrived, but its installation was not reported");
     }
     receiver_.disk().SetFaults({});
     if (is_installed_ && !receiver_.disk().halted()) {
       CountWork("installed snapshots");
-      if (Result found = CheckKvState(receiver_, installed, "after the installation")) return found;
+      if (Result found =
+              CheckKvState(promise::kReplace, receiver_, installed, "after the installation"))
+        return found;
     }
     receiver_.FailPower();
-    if (absl::Status status = receiver_.Open(); !status.ok()) return Wrong(status.ToString());
+    if (absl::Status status = receiver_.Open(); !status.ok())
+      return FailedCall("Open() fails", status);
     const auto state = receiver_.ApplyState(old_.region.region.id());
-    if (!state.ok()) return Wrong(state.status().ToString());
+    if (!state.ok()) return FailedCall("the apply state is unreadable", state.status());
     const bool is_new = state->applied_index() == last_.index;
     if (is_installed_ && !is_new) {
-      return Wrong("the snapshot was reported as installed, but is gone after a power failure");
+      return Wrong(promise::kReplace,
+                   "the snapshot was reported as installed, but is gone after a power failure");
     }
     for (const KvState& neighbour : neighbours_) {
       const auto stored = receiver_.Stored(neighbour.region.region.id());
@@ -235,11 +241,12 @@ class Session {
           DescribeRegion(stored->region) == DescribeRegion(neighbour.region.region)) {
         continue;
       }
-      return Wrong("the installation has changed the stored states of another region");
+      return Wrong(promise::kReplace,
+                   "the installation has changed the stored states of another region");
     }
     CountWork("power failures");
     Start(is_new ? installed : old_);
-    return CheckKvState(receiver_, is_new ? installed : old_,
+    return CheckKvState(promise::kReplace, receiver_, is_new ? installed : old_,
                         Concat("after a power failure, with the apply state from ",
                                is_new ? "after" : "before", " the snapshot"));
   }

@@ -6,6 +6,7 @@
 
 #include "common/base/status.h"
 #include "common/storage/region_error.h"
+#include "graders/stage2/store_promises.h"
 #include "graders/task/step_parts.h"
 #include "stage2-raftkv/raftstore/region.h"
 
@@ -171,21 +172,22 @@ absl::Status WriteKvState(ApplierBench& bench, const KvState& state) {
   return bench.kv().Write({.sync = true}, batch);
 }
 
-Result CheckKvState(ApplierBench& bench, const KvState& wanted, const std::string& when) {
+Result CheckKvState(const Promise& promise, ApplierBench& bench, const KvState& wanted,
+                    const std::string& when) {
   const auto content = bench.Content();
-  if (!content.ok()) return Wrong(Concat(when, ": ", MessageOf(content.status())));
+  if (!content.ok()) return FailedCall(when, content.status());
   const std::string difference = DifferenceOf(*content, wanted.content);
-  if (!difference.empty()) return Wrong(Concat(when, ", the pair ", difference));
+  if (!difference.empty()) return Wrong(promise, when, ", the pair ", difference);
   auto stored = bench.Stored(wanted.region.region.id());
-  if (!stored.ok()) return Wrong(Concat(when, ": ", MessageOf(stored.status())));
+  if (!stored.ok()) return FailedCall(when, stored.status());
   stored->applied_term = wanted.region.applied_term;
   const std::string text = kv_steps::TextOf(wanted.region);
   const std::string on_disk = kv_steps::TextOf(*stored);
   const std::string in_memory = kv_steps::TextOf(bench.Captured(wanted.region.region.id()));
   if (on_disk == text && in_memory == text) return std::nullopt;
-  return Wrong(Concat(when, ", the region must be ", text, ", but ",
-                      on_disk != text ? "the stored states say " + on_disk
-                                      : "the applier has in memory " + in_memory));
+  return Wrong(promise, when, ", the region must be ", text, ", but ",
+               on_disk != text ? "the stored states say " + on_disk
+                               : "the applier has in memory " + in_memory);
 }
 
 std::string PlaceOf(uint64_t family, const std::string& key) {

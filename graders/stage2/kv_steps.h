@@ -87,7 +87,8 @@ struct KvState {
 absl::Status WriteKvState(ApplierBench& bench, const KvState& state);
 // Checks that the engine of `bench` has `wanted`, and that its applier, which must be running, has
 // the same region in memory. `when` begins the sentence of a finding.
-Result CheckKvState(ApplierBench& bench, const KvState& wanted, const std::string& when);
+Result CheckKvState(const Promise& promise, ApplierBench& bench, const KvState& wanted,
+                    const std::string& when);
 // Returns the key of a pair in a KvContent.
 std::string PlaceOf(uint64_t family, const std::string& key);
 

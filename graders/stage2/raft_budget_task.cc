@@ -5,6 +5,7 @@
 #include "common/base/strings.h"
 #include "graders/raft/lone_member.h"
 #include "graders/raft/message_pattern.h"
+#include "graders/raft/promises.h"
 #include "graders/raft/raft_group.h"
 #include "graders/raft/scene.h"
 #include "graders/stage2/tasks.h"
@@ -89,11 +90,12 @@ class Case {
   }
   Result violation() const {
     if (!group_.flight().empty()) {
-      return Stuck(Concat("after ", kDeliveriesMax, " messages, there is still one in flight: ",
-                          raft::ToString(*group_.flight().front().message)));
+      return Stuck(promise::kMessagesEnd, "after ", kDeliveriesMax,
+                   " messages, there is still one in flight: ",
+                   raft::ToString(*group_.flight().front().message));
     }
     if (!group_.violation()) return std::nullopt;
-    return Wrong(Concat(group_.violation()->invariant, ": ", group_.violation()->sentence));
+    return FindingOf(*group_.violation());
   }
 
  private:
@@ -135,15 +137,14 @@ Result CatchUp(const char* who, const raft::StoredState& third, uint64_t missing
   if (Result finding = test.violation()) return finding;
   const raft::Index last = test.group().member(1).core().log().last_index();
   if (test.group().disk(3).last_index() != last) {
-    return Stuck(Concat(who, " has entries up to ", test.group().disk(3).last_index(),
-                        " after three heartbeats on a network that loses nothing; the leader has ",
-                        last));
+    return Stuck(promise::kCatchUp, who, " has entries up to ", test.group().disk(3).last_index(),
+                 " after three heartbeats on a network that loses nothing; the leader has ", last);
   }
   if (test.entries_sent() <= bound) return std::nullopt;
-  return Wrong(Concat(who, " lacks ", missing, " entries, but the leader has sent it ",
-                      test.entries_sent(), "; at most ", bound,
-                      " are allowed, because a leader must not repeat acknowledged entries after a "
-                      "refusal"));
+  return Wrong(promise::kBudget, who, " lacks ", missing, " entries, but the leader has sent it ",
+               test.entries_sent(), "; at most ", bound,
+               " are allowed, because a leader must not repeat acknowledged entries after a "
+               "refusal");
 }
 
 // Checks that a leader soon stops sending entries to a member that does not answer. If the member
@@ -159,22 +160,21 @@ Result Silent() {
   const size_t in_flight = test.group().member(1).core().progress().at(3).in_flight_bytes();
   const uint64_t sent = test.entries_sent();
   if (sent > 100) {
-    return Wrong(
-        Concat("a leader sends ", sent,
-               " of 500 entries to a member that acknowledges nothing; at most 64 may be in "
-               "flight, so it must stop earlier (it counts ",
-               in_flight, " bytes in flight)"));
+    return Wrong(promise::kWindow, "a leader sends ", sent,
+                 " of 500 entries to a member that acknowledges nothing; at most 64 may be in "
+                 "flight, so it must stop earlier (it counts ",
+                 in_flight, " bytes in flight)");
   }
   test.ForgetCounts();
   constexpr uint64_t kBeats = 50;
   for (uint64_t i = 0; i < kBeats; ++i) test.AnswerHeartbeatOnly();
   if (Result finding = test.violation()) return finding;
   if (test.appends_sent() > 2 * kBeats || test.entries_sent() > 20 * kBeats) {
-    return Wrong(Concat("a member whose appends are all lost answers ", kBeats,
-                        " heartbeats, and the leader sends it ", test.appends_sent(),
-                        " appends with ", test.entries_sent(),
-                        " entries; one append of 16 entries for each answer is enough to find out "
-                        "which entries the member has"));
+    return Wrong(promise::kNudge, "a member whose appends are all lost answers ", kBeats,
+                 " heartbeats, and the leader sends it ", test.appends_sent(), " appends with ",
+                 test.entries_sent(),
+                 " entries; one append of 16 entries for each answer is enough to find out "
+                 "which entries the member has");
   }
   return std::nullopt;
 }

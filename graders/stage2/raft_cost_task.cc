@@ -2,6 +2,7 @@
 #include <memory>
 #include <utility>
 
+#include "graders/raft/promises.h"
 #include "graders/raft/raft_invariants.h"
 #include "graders/raft/raft_process.h"
 #include "graders/stage2/tasks.h"
@@ -41,16 +42,18 @@ class Group final : private RaftObserver {
     for (const RaftMemberView& one : view_) {
       if (one.member->core().role() == raft::Role::kLeader) leader_ = one.id;
     }
-    if (leader_ == raft::kNone) return Stuck("there is no leader after ten seconds");
+    if (leader_ == raft::kNone)
+      return Stuck(promise::kElects, "there is no leader after ten seconds");
     auto& leader = static_cast<RaftProcess&>(*world_.process(leader_));
     first_ = applied_ = leader.member().core().log().last_index();
     syncs_ = 0;
     meter_.Run(seed_, leader_ % kMembers + 1,
                [&leader](size_t, std::string data) { leader.Propose({std::move(data)}); });
-    if (violation_) return Wrong(Concat(violation_->invariant, ": ", violation_->sentence));
+    if (violation_) return FindingOf(*violation_);
     for (const RaftMemberView& one : view_) {
       if (one.member->applied() == leader.member().applied()) continue;
-      return Stuck(Concat("in the end, member ", one.id, " has not applied all entries"));
+      return Stuck(promise::kLiveness, "in the end, member ", one.id,
+                   " has not applied all entries");
     }
     return meter_.Fill(syncs_, sheet);
   }

@@ -9,6 +9,7 @@
 
 #include "common/base/strings.h"
 #include "graders/raft/message_pattern.h"
+#include "graders/raft/promises.h"
 #include "graders/raft/raft_group.h"
 #include "graders/raft/scene.h"
 #include "graders/stage2/tasks.h"
@@ -96,15 +97,16 @@ class Session {
     }
     for (const PeerId id : {2, 3}) {
       const raft::RaftLog& log = group_.member(id).core().log();
-      if (log.last_index() == core().log().last_index() &&
-          log.committed() == core().log().committed()) {
-        continue;
-      }
-      return Stuck(Concat("all messages have arrived", program_.is_calm ? "" : " after heartbeats",
-                          ", and member ", id, " has entries up to ", log.last_index(),
-                          " and knows that those up to ", log.committed(),
-                          " are committed; at the leader, it is ", core().log().last_index(),
-                          " and ", core().log().committed()));
+      const bool has_entries = log.last_index() == core().log().last_index();
+      if (has_entries && log.committed() == core().log().committed()) continue;
+      const Promise& promise = !program_.is_calm ? promise::kCatchUp
+                               : has_entries     ? promise::kTellCommit
+                                                 : promise::kAfterAck;
+      return Stuck(promise, "all messages have arrived",
+                   program_.is_calm ? "" : " after heartbeats", ", and member ", id,
+                   " has entries up to ", log.last_index(), " and knows that those up to ",
+                   log.committed(), " are committed; at the leader, it is ",
+                   core().log().last_index(), " and ", core().log().committed());
     }
     return std::nullopt;
   }
@@ -165,18 +167,19 @@ class Session {
 
   // Checks what the leader does at once with an answer. A later heartbeat would hide a mistake.
   Result CheckReaction(const Message& answer, const raft::Progress& before) {
-    if (core().role() != raft::Role::kLeader) return Wrong("the leader has stepped down");
+    if (core().role() != raft::Role::kLeader)
+      return Wrong(promise::kRoles, "the leader has stepped down");
     const raft::Progress& now = core().progress().at(answer.from);
     if (now.match() < before.match()) {
-      return Wrong(Concat("match of member ", answer.from, " goes back from ", before.match(),
-                          " to ", now.match()));
+      return Wrong(promise::kMatch, "match of member ", answer.from, " goes back from ",
+                   before.match(), " to ", now.match());
     }
     const bool is_freed = raft::Is<raft::AppendAck>(answer) && !before.MaySend() && now.MaySend();
     if (!is_freed || now.next() > core().log().last_index() || sent_[answer.from].messages > 0) {
       return std::nullopt;
     }
-    return Stuck(Concat("this answer allows another append to member ", answer.from,
-                        ", which lacks entry ", now.next(), ", but the leader sends none"));
+    return Stuck(promise::kAfterAck, "this answer allows another append to member ", answer.from,
+                 ", which lacks entry ", now.next(), ", but the leader sends none");
   }
 
   Result DeliverAll() {
@@ -184,7 +187,8 @@ class Session {
       if (group_.flight().empty()) return std::nullopt;
       if (Result finding = Deliver(0)) return finding;
     }
-    return Stuck(Concat("after ", kDeliveriesMax, " messages there is still one in flight"));
+    return Stuck(promise::kMessagesEnd, "after ", kDeliveriesMax,
+                 " messages there is still one in flight");
   }
 
   // Notes an answer that the leader is about to get.
@@ -199,9 +203,7 @@ class Session {
 
   // Checks the appends that were sent since the last call.
   Result CheckNew() {
-    if (group_.violation()) {
-      return Wrong(Concat(group_.violation()->invariant, ": ", group_.violation()->sentence));
-    }
+    if (group_.violation()) return FindingOf(*group_.violation());
     for (const RaftGroup::Flying& flying : group_.flight()) {
       const auto* append = std::get_if<raft::Append>(&flying.message->body);
       if (flying.number <= checked_ || append == nullptr || append->entries.empty()) continue;
@@ -220,21 +222,21 @@ class Session {
       bytes += entry.data.size();
     }
     if (entries.size() > 1 && size > limits.message_bytes_max) {
-      return Wrong(Concat("an append has ", entries.size(), " entries with ", size,
-                          " bytes; message_bytes_max is ", limits.message_bytes_max));
+      return Wrong(promise::kMessageBytes, "an append has ", entries.size(), " entries with ", size,
+                   " bytes; message_bytes_max is ", limits.message_bytes_max);
     }
     Sent& sent = sent_[to];
     if (entries.front().index <= sent.last) {
-      return Wrong(Concat("the leader sends entry ", entries.front().index, " to member ", to,
-                          " again, though it has heard nothing new from it"));
+      return Wrong(promise::kPipelining, "the leader sends entry ", entries.front().index,
+                   " to member ", to, " again, though it has heard nothing new from it");
     }
     if (sent.messages > 0 && (sent.messages >= limits.in_flight_messages_max ||
                               sent.bytes >= limits.in_flight_bytes_max)) {
-      return Wrong(Concat("the leader sends entries to member ", to, " while ", sent.messages,
-                          " appends with ", sent.bytes,
-                          " bytes are in flight; in_flight_messages_max is ",
-                          limits.in_flight_messages_max, ", and in_flight_bytes_max is ",
-                          limits.in_flight_bytes_max));
+      return Wrong(promise::kWindow, "the leader sends entries to member ", to, " while ",
+                   sent.messages, " appends with ", sent.bytes,
+                   " bytes are in flight; in_flight_messages_max is ",
+                   limits.in_flight_messages_max, ", and in_flight_bytes_max is ",
+                   limits.in_flight_bytes_max);
     }
     sent.last = entries.back().index;
     ++sent.messages;

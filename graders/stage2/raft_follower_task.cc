@@ -10,6 +10,7 @@
 #include "graders/raft/lone_member.h"
 #include "graders/raft/message_pattern.h"
 #include "graders/raft/other_logs.h"
+#include "graders/raft/promises.h"
 #include "graders/raft/raft_group.h"
 #include "graders/raft/raft_history.h"
 #include "graders/raft/scene.h"
@@ -161,15 +162,19 @@ class Session {
     const auto answer = Give(request);
     const auto* vote = answer ? std::get_if<raft::Vote>(&answer->body) : nullptr;
     if (vote == nullptr) {
-      return Wrong(Concat(done_.back(), " is not answered; a refusal is an answer too"));
+      return Wrong(promise::kVoteAnswer, done_.back(),
+                   " is not answered; a refusal is an answer too");
     }
     const std::string objection = ObjectionTo(request, theirs);
     if (vote->is_granted != objection.empty()) {
-      return Wrong(Concat(done_.back(),
-                          objection.empty() ? " is refused; it must be granted"
-                                            : " is granted; it must be refused, because ",
-                          objection, ": before, the member was in ", before, ", its last entry ",
-                          raft::ToString(last)));
+      const Promise& promise = term < term_           ? promise::kOlderTerm
+                               : theirs.is_up_to_date ? promise::kOneVote
+                                                      : promise::kUpToDate;
+      return Wrong(promise, done_.back(),
+                   objection.empty() ? " is refused; it must be granted"
+                                     : " is granted; it must be refused, because ",
+                   objection, ": before, the member was in ", before, ", its last entry ",
+                   raft::ToString(last));
     }
     CountWork(vote->is_granted ? "granted votes" : "refused votes");
     if (vote->is_granted) votes_[term] = request.from;
@@ -197,20 +202,21 @@ class Session {
         Give({.from = RaftHistory::LeaderOf(term), .to = kSelf, .term = term, .body = append});
     const auto* ack = answer ? std::get_if<raft::AppendAck>(&answer->body) : nullptr;
     if (ack == nullptr && (!answer || !raft::Is<raft::AppendRefusal>(*answer))) {
-      return Wrong(Concat(done_.back(), " is not answered; a refusal is an answer too"));
+      return Wrong(promise::kPrevious, done_.back(),
+                   " is not answered; a refusal is an answer too");
     }
     const bool has_previous = append.previous.index <= shared;
     if ((ack != nullptr) != (term == term_ && has_previous)) {
-      return Wrong(Concat(
-          done_.back(),
+      return Wrong(
+          term < term_ ? promise::kOlderTerm : promise::kPrevious, done_.back(),
           ack == nullptr ? " is refused; it must be accepted" : " is accepted; it must be refused",
           ": the member is in term ", term_, ", and its log ",
-          has_previous ? "has" : "does not have", " the previous entry"));
+          has_previous ? "has" : "does not have", " the previous entry");
     }
     if (ack == nullptr) return CheckAnswer(*answer);
     if (ack->match != EndOf(append)) {
-      return Wrong(Concat(done_.back(), " is acknowledged up to ", ack->match,
-                          "; it proves that the logs agree up to ", EndOf(append)));
+      return Wrong(promise::kAck, done_.back(), " is acknowledged up to ", ack->match,
+                   "; it proves that the logs agree up to ", EndOf(append));
     }
     // If the member already has all entries of the append, its log does not change. Otherwise, its
     // log becomes the leader's log up to the last of these entries.
@@ -229,9 +235,9 @@ class Session {
       return index <= append.commit && index <= EndOf(append);
     };
     if ((commit != commit_ && !is_known(commit)) || is_known(commit + 1)) {
-      return Wrong(Concat("after ", done_.back(), " the commit index is ", commit, "; it was ",
-                          commit_, ", the leader has committed the entries up to ", append.commit,
-                          ", and the logs are known to agree up to ", EndOf(append)));
+      return Wrong(promise::kFollowerCommit, "after ", done_.back(), " the commit index is ",
+                   commit, "; it was ", commit_, ", the leader has committed the entries up to ",
+                   append.commit, ", and the logs are known to agree up to ", EndOf(append));
     }
     commit_ = commit;
     return std::nullopt;
@@ -245,46 +251,49 @@ class Session {
         Give({.from = RaftHistory::LeaderOf(term), .to = kSelf, .term = term, .body = heartbeat});
     const auto* response = answer ? std::get_if<raft::HeartbeatResponse>(&answer->body) : nullptr;
     if (response == nullptr) {
-      return Wrong(Concat(done_.back(), " is not answered"));
+      return Wrong(promise::kHeartbeatAnswer, done_.back(), " is not answered");
     }
     if (term == term_ && (response->round != heartbeat.round || response->commit != commit_)) {
-      return Wrong(Concat(done_.back(), ", round ", heartbeat.round, ", is answered with round ",
-                          response->round, " and commit ", response->commit,
-                          "; the commit index is ", commit_));
+      return Wrong(promise::kHeartbeatAnswer, done_.back(), ", round ", heartbeat.round,
+                   ", is answered with round ", response->round, " and commit ", response->commit,
+                   "; the commit index is ", commit_);
     }
     return CheckAnswer(*answer);
   }
 
   Result CheckAnswer(const Message& answer) const {
     if (answer.term != term_) {
-      return Wrong(Concat(done_.back(), " is answered in term ", answer.term,
-                          "; the member must be in term ", term_));
+      return Wrong(
+          group_.member(kSelf).core().term() == term_ ? promise::kOlderTerm : promise::kNewerTerm,
+          done_.back(), " is answered in term ", answer.term, "; the member must be in term ",
+          term_);
     }
     return Check();
   }
 
   // Checks the state of the member, and that all of it is on the disk.
   Result Check() const {
-    if (group_.violation()) {
-      return Wrong(Concat(group_.violation()->invariant, ": ", group_.violation()->sentence));
-    }
+    if (group_.violation()) return FindingOf(*group_.violation());
     const raft::RaftCore& core = group_.member(kSelf).core();
     if (!(core.hard_state() == WantedState())) {
-      return Wrong(Concat("after ", done_.back(), " the member has ", Describe(core.hard_state()),
-                          "; it should have ", Describe(WantedState())));
+      const Promise& promise = core.term() != term_                ? promise::kNewerTerm
+                               : core.vote() != WantedState().vote ? promise::kOneVote
+                                                                   : promise::kFollowerCommit;
+      return Wrong(promise, "after ", done_.back(), " the member has ", Describe(core.hard_state()),
+                   "; it should have ", Describe(WantedState()));
     }
     if (!(group_.disk(kSelf).hard_state == WantedState())) {
-      return Wrong(Concat("after ", done_.back(), " the disk has ",
-                          Describe(group_.disk(kSelf).hard_state), "; it should have ",
-                          Describe(WantedState())));
+      return Wrong(promise::kHardState, "after ", done_.back(), " the disk has ",
+                   Describe(group_.disk(kSelf).hard_state), "; it should have ",
+                   Describe(WantedState()));
     }
     if (core.role() != raft::Role::kFollower) {
-      return Wrong(Concat("after ", done_.back(), " the member is a ", raft::ToString(core.role()),
-                          "; it must still be a follower"));
+      return Wrong(promise::kRoles, "after ", done_.back(), " the member is a ",
+                   raft::ToString(core.role()), "; it must still be a follower");
     }
     if (group_.disk(kSelf).entries != log_) {
-      return Wrong(Concat("after ", done_.back(), " the log on the disk has terms ",
-                          TermsOf(group_.disk(kSelf).entries), "; they should be ", TermsOf(log_)));
+      return Wrong(promise::kEntries, "after ", done_.back(), " the log on the disk has terms ",
+                   TermsOf(group_.disk(kSelf).entries), "; they should be ", TermsOf(log_));
     }
     return std::nullopt;
   }

@@ -9,6 +9,7 @@
 #include "common/base/strings.h"
 #include "graders/raft/drawn_steps.h"
 #include "graders/raft/other_logs.h"
+#include "graders/raft/promises.h"
 #include "graders/raft/scene.h"
 #include "graders/stage2/tasks.h"
 #include "graders/task/step_parts.h"
@@ -101,7 +102,8 @@ class Session final : public DrawnSession {
       scene_.Step("an empty log");
       return;
     }
-    Note(Concat("a start with ", Describe(model_.entries), " after ", Describe(model_.base),
+    Note(promise::kLoad,
+         Concat("a start with ", Describe(model_.entries), " after ", Describe(model_.base),
                 ", committed ", model_.committed, ", applied ", model_.applied));
   }
 
@@ -119,7 +121,8 @@ class Session final : public DrawnSession {
   }
 
  private:
-  void Note(std::string text) {
+  void Note(const Promise& promise, std::string text) {
+    called_ = promise;
     scene_.Step(text);
     done_.push_back(std::move(text));
   }
@@ -184,14 +187,14 @@ class Session final : public DrawnSession {
 
   void Commit(Random& random) {
     const Index index = DrawIndex(random, 0, model_.last());
-    Note(Concat("CommitTo(", index, ")"));
+    Note(promise::kCommitTo, Concat("CommitTo(", index, ")"));
     model_.committed = std::max(model_.committed, index);
     log_->CommitTo(index);
   }
 
   void Compact(Random& random) {
     const Index index = DrawIndex(random, 0, model_.applied);
-    Note(Concat("CompactTo(", index, ")"));
+    Note(promise::kCompactTo, Concat("CompactTo(", index, ")"));
     model_.last_included = std::max(model_.last_included, index);
     log_ = std::make_unique<RaftLog>(*log_);  // A core is a value, and so is its log.
     log_->CompactTo(index);
@@ -200,14 +203,14 @@ class Session final : public DrawnSession {
   void Restore(Random& random) {
     term_ += random.Uniform(2);
     const Index index = model_.committed + DrawDistance(random);
-    Note(Concat("Restore(", Describe({index, term_}), ")"));
+    Note(promise::kRestore, Concat("Restore(", Describe({index, term_}), ")"));
     model_ = {{index, term_}, {}, index, index, index, index};
     log_->Restore(model_.base);
   }
 
   Result Append(Random& random) {
     if (random.OneIn(2)) term_ += DrawDistance(random);
-    Note(Concat("Append an entry of term ", term_));
+    Note(promise::kLogAppend, Concat("Append an entry of term ", term_));
     Entry entry = DrawEntry(random, {model_.last() + 1, term_});
     model_.entries.push_back(entry);
     entry.index = Draw(random, {});  // The log sets the index.
@@ -237,15 +240,15 @@ class Session final : public DrawnSession {
       model_.stable = std::min(model_.stable, shared);
     }
     if (!got && previous < model_.last_included) {
-      return Wrong(Concat(Last(), " is refused, but entry ", previous,
-                          " is before the last included entry ", model_.last_included,
-                          ", so it was committed, and both logs have had it"));
+      return Wrong(promise::kCompacted, Last(), " is refused, but entry ", previous,
+                   " is before the last included entry ", model_.last_included,
+                   ", so it was committed, and both logs have had it");
     }
-    if (!got) return Wrong(Concat(Last(), " is refused, but the log has that entry"));
+    if (!got) return Wrong(promise::kPrevious, Last(), " is refused, but the log has that entry");
     if (*got == shared + news) return std::nullopt;
-    return Wrong(Concat(Last(), " returns ", *got,
-                        "; the message proves that the logs agree up to ", shared + news,
-                        ", no less and no more"));
+    return Wrong(promise::kAck, Last(), " returns ", *got,
+                 "; the message proves that the logs agree up to ", shared + news,
+                 ", no less and no more");
   }
 
   // Draws an entry after the committed ones that the log does not have.
@@ -265,11 +268,12 @@ class Session final : public DrawnSession {
       sent[i] = DrawEntry(random, {previous.index + 1 + i, std::max(previous.term, term_)});
     }
     if (!DoTryAppend(previous, sent)) return std::nullopt;
-    return Wrong(Concat(Last(), " is accepted, but the log does not have that entry"));
+    return Wrong(promise::kPrevious, Last(), " is accepted, but the log does not have that entry");
   }
 
   std::optional<Index> DoTryAppend(const EntryId& previous, const std::vector<Entry>& entries) {
-    Note(Concat("TryAppend after ", Describe(previous), ": ", Describe(entries)));
+    Note(promise::kEntries,
+         Concat("TryAppend after ", Describe(previous), ": ", Describe(entries)));
     return log_->TryAppend(previous, entries);
   }
 
@@ -278,47 +282,49 @@ class Session final : public DrawnSession {
     const bool is_replaced = random.OneIn(4);
     const EntryId id =
         is_replaced ? DrawAbsent(random) : model_.IdOf(DrawIndex(random, 0, model_.last()));
-    Note(Concat("StableTo(", Describe(id), ")"));
+    Note(promise::kStableTo, Concat("StableTo(", Describe(id), ")"));
     if (!is_replaced) model_.stable = std::max(model_.stable, id.index);
     log_->StableTo(id);
     return std::nullopt;
   }
 
   // Checks the result of the function `name`, which returns as many of `all` as fit into a limit.
-  Result CheckLimited(Random& random, const std::string& name, const std::vector<Entry>& all,
+  Result CheckLimited(Random& random, const Promise& promise, const std::string& name,
+                      const std::vector<Entry>& all,
                       absl::FunctionRef<std::vector<Entry>(size_t)> call) {
     std::vector<uint64_t> sums = {0};  // The first i entries have sums[i] bytes.
     for (const Entry& entry : all) sums.push_back(sums.back() + raft::SizeOf(entry));
     const size_t bytes_max = Draw(random, {.limits = sums, .rare = 1});
-    Note(Concat(name, bytes_max, " bytes)"));
+    Note(promise, Concat(name, bytes_max, " bytes)"));
     const std::vector<Entry> got = call(bytes_max);
     const auto fitting = std::upper_bound(sums.begin(), sums.end(), bytes_max) - sums.begin() - 1;
     const size_t count = std::min(all.size(), std::max<size_t>(fitting, 1));
     const std::vector<Entry> want(all.begin(), all.begin() + static_cast<ptrdiff_t>(count));
     CountWork("returned entries", got.size());
     if (got == want) return std::nullopt;
-    return Wrong(Concat(Last(), " returns ", Describe(got), "; it must return ", Describe(want),
-                        ", with ", sums[count], " bytes: applied is ", model_.applied,
-                        ", committed ", model_.committed, ", stable ", model_.stable));
+    return Wrong(called_, Last(), " returns ", Describe(got), "; it must return ", Describe(want),
+                 ", with ", sums[count], " bytes: applied is ", model_.applied, ", committed ",
+                 model_.committed, ", stable ", model_.stable);
   }
 
   Result Read(Random& random) {
     const Values distances{.low = 1, .high = Index{1} << 63, .usual = 2, .rare = 2};
     const Index before = random.OneIn(8) ? model_.last() + Draw(random, distances)
                                          : random.Between(model_.last_included, model_.last());
-    return CheckLimited(random, Concat("EntriesFrom(", before + 1, ", "),
+    return CheckLimited(random, promise::kEntriesFrom, Concat("EntriesFrom(", before + 1, ", "),
                         model_.Between(before, model_.last()),
                         [&](size_t bytes_max) { return log_->EntriesFrom(before + 1, bytes_max); });
   }
 
   Result Apply(Random& random) {
     const Index end = std::min(model_.committed, model_.stable);
-    Result finding = CheckLimited(random, "NextToApply(", model_.Between(model_.applied, end),
+    Result finding = CheckLimited(random, promise::kNextToApply, "NextToApply(",
+                                  model_.Between(model_.applied, end),
                                   [&](size_t bytes_max) { return log_->NextToApply(bytes_max); });
     if (finding || end == model_.applied) return finding;
     scene_.EndStep();
     model_.applied = DrawIndex(random, model_.applied + 1, end);
-    Note(Concat("AppliedTo(", model_.applied, ")"));
+    Note(promise::kAppliedTo, Concat("AppliedTo(", model_.applied, ")"));
     log_->AppliedTo(model_.applied);
     return std::nullopt;
   }
@@ -326,9 +332,11 @@ class Session final : public DrawnSession {
   // Compares the log with the model.
   Result Check(Random& random) const {
     Result finding;
-    const auto compare = [&](const char* name, uint64_t got, uint64_t want) {
+    const auto compare = [&](std::string_view name, uint64_t got, uint64_t want) {
       if (finding || got == want) return;
-      finding = Wrong(Concat("after ", Last(), ' ', name, " is ", got, "; it should be ", want));
+      const bool is_stale = name == "stable" && called_ == promise::kEntries;
+      finding = Wrong(is_stale ? promise::kStable : called_, "after ", Last(), ' ', name, " is ",
+                      got, "; it should be ", want);
     };
     const EntryId included = model_.IdOf(model_.last_included);
     const EntryId last = model_.IdOf(model_.last());
@@ -355,28 +363,28 @@ class Session final : public DrawnSession {
       std::optional<Term> want;
       if (index >= first && index <= model_.last()) want = model_.At(index).term;
       if (const auto got = log_->TermAt(index); got != want) {
-        return Wrong(Concat("after ", Last(), ", TermAt(", index, ") is ", Describe(got),
-                            "; it should be ", Describe(want), ": the last included entry is ",
-                            first, ", the last index ", model_.last()));
+        return Wrong(promise::kTermAt, "after ", Last(), ", TermAt(", index, ") is ", Describe(got),
+                     "; it should be ", Describe(want), ": the last included entry is ", first,
+                     ", the last index ", model_.last());
       }
       if (!want || index == first || log_->At(index) == model_.At(index)) continue;
-      return Wrong(
-          Concat("after ", Last(), ", entry ", index, " is not the one that belongs there"));
+      return Wrong(called_, "after ", Last(), ", entry ", index,
+                   " is not the one that belongs there");
     }
     const std::vector<Entry> unstable = log_->Unstable();
     if (unstable == model_.Between(model_.stable, model_.last())) return std::nullopt;
-    return Wrong(Concat("after ", Last(), ", Unstable() returns ", Describe(unstable),
-                        "; it must return all entries after ", model_.stable));
+    return Wrong(promise::kUnstable, "after ", Last(), ", Unstable() returns ", Describe(unstable),
+                 "; it must return all entries after ", model_.stable);
   }
 
   Result CheckIsUpToDate(Random& random) const {
     const EntryId mine = model_.IdOf(model_.last());
     for (const OtherLog& other : OtherLogsThan(mine, DrawDistance(random))) {
       if (log_->IsUpToDate(other.last) == other.is_up_to_date) continue;
-      return Wrong(Concat("after ", Last(), ", a log that ends with ", raft::ToString(other.last),
-                          other.is_up_to_date ? " is" : " is not",
-                          " at least as up-to-date as one that ends with ", raft::ToString(mine),
-                          ", and IsUpToDate() says the opposite"));
+      return Wrong(promise::kUpToDate, "after ", Last(), ", a log that ends with ",
+                   raft::ToString(other.last), other.is_up_to_date ? " is" : " is not",
+                   " at least as up-to-date as one that ends with ", raft::ToString(mine),
+                   ", and IsUpToDate() says the opposite");
     }
     return std::nullopt;
   }
@@ -385,6 +393,7 @@ class Session final : public DrawnSession {
   std::unique_ptr<RaftLog> log_;
   Term term_;  // the newest term
   uint64_t calls_ = 0;
+  Promise called_ = promise::kLoad;  // the contract of the last call
   std::vector<std::string>& done_;
   const Scene scene_{[this](Picture& picture) { Paint(picture); }};
 };

@@ -9,6 +9,7 @@
 
 #include "common/base/strings.h"
 #include "graders/raft/drawn_steps.h"
+#include "graders/raft/promises.h"
 #include "graders/raft/scene.h"
 #include "graders/stage2/tasks.h"
 #include "graders/task/step_parts.h"
@@ -84,8 +85,8 @@ Result CheckWindowEncoding(const raft::Progress& progress) {
         Concat("Sent(", last, ", ", bytes, ") and Sent(", next + 2, ", ", 3 - bytes, ")");
     const auto [known, is_new] = calls_by_encoding.try_emplace(EncodingOf(copy), calls);
     if (is_new) continue;
-    return Wrong(Concat("EncodeTo() appends the same bytes after a further ", known->second,
-                        " as after ", calls, ", but these windows differ"));
+    return Wrong(promise::kEncodeTo, "EncodeTo() appends the same bytes after a further ",
+                 known->second, " as after ", calls, ", but these windows differ");
   }
   return std::nullopt;
 }
@@ -101,9 +102,9 @@ class Session final : public DrawnSession {
         progress_(want_.next, limits_),
         highest_(want_.next - 1),
         done_(done) {
-    Note(Concat("a Progress begins with next = ", want_.next, ", in_flight_messages_max ",
-                limits_.in_flight_messages_max, ", in_flight_bytes_max ",
-                limits_.in_flight_bytes_max));
+    Note(promise::kNewProgress, Concat("a Progress begins with next = ", want_.next,
+                                       ", in_flight_messages_max ", limits_.in_flight_messages_max,
+                                       ", in_flight_bytes_max ", limits_.in_flight_bytes_max));
   }
 
   Result Do(Random& random) override {
@@ -121,7 +122,7 @@ class Session final : public DrawnSession {
     if (action == kBackOff) return BackOff(random);
     if (action == kNudge) return Nudge();
     if (action == kWait || !want_.may_send) return Wait(random);
-    Note("NeedSnapshot()");
+    Note(promise::kSnapshot, "NeedSnapshot()");
     progress_.NeedSnapshot();
     needed_ = want_.next - 1;
     Enter(State::kSnapshot, progress_.next());
@@ -134,7 +135,8 @@ class Session final : public DrawnSession {
   }
 
  private:
-  void Note(std::string text) {
+  void Note(const Promise& promise, std::string text) {
+    called_ = promise;
     scene_.Step(text);
     done_.push_back(std::move(text));
   }
@@ -161,7 +163,7 @@ class Session final : public DrawnSession {
       const Index last = want_.next - 1 + entries;
       const size_t room = limits_.in_flight_bytes_max - want_.bytes;
       const size_t bytes = entries == 0 ? 0 : Draw(random, {0, uint64_t{1} << 33, 30, {room}, 8});
-      Note(Concat("Sent(", last, ", ", bytes, ")"));
+      Note(promise::kSent, Concat("Sent(", last, ", ", bytes, ")"));
       progress_.Sent(last, bytes);
       highest_ = std::max(highest_, last);
       if (want_.state == State::kProbe) {
@@ -184,9 +186,9 @@ class Session final : public DrawnSession {
       const auto place = static_cast<ptrdiff_t>(random.Uniform(window_.size()));
       index = std::next(window_.begin(), place)->first - random.Uniform(2);
     }
-    Note(Concat("Acknowledge(", index, ")"));
+    Note(promise::kAcknowledge, Concat("Acknowledge(", index, ")"));
     if (progress_.Acknowledge(index) != (index > want_.match)) {
-      return Wrong("Acknowledge() must return whether match has changed");
+      return Wrong(promise::kAcknowledge, "Acknowledge() must return whether match has changed");
     }
     const bool is_late = index < want_.match;
     want_.match = std::max(want_.match, index);
@@ -221,14 +223,14 @@ class Session final : public DrawnSession {
     const bool is_last = rejected == last && (is_probing || window_.size() > 1);
     const Index named = is_last && rejected > want_.match && random.OneIn(4) ? 0 : rejected;
     const Index hint = rejected - std::min(rejected, DrawDistance(random));
-    Note(Concat("BackOff(", named, ", ", hint, ")"));
+    Note(promise::kBackOff, Concat("BackOff(", named, ", ", hint, ")"));
     const bool counts = rejected > want_.match &&
                         (want_.state == State::kReplicate || (is_probing && rejected == last));
     raft::Progress copy = progress_;
     if (progress_.BackOff(named, hint) != counts) {
-      return Wrong(Concat(done_.back(), " must return ", counts ? "true" : "false",
-                          " in the state ", Describe(want_),
-                          counts ? "" : ", because this answer is late"));
+      return Wrong(promise::kBackOff, done_.back(), " must return ", counts ? "true" : "false",
+                   " in the state ", Describe(want_),
+                   counts ? "" : ", because this answer is late");
     }
     if (!counts) return Check();
     const Index suggested = std::max(hint, want_.match) + 1;
@@ -236,16 +238,17 @@ class Session final : public DrawnSession {
     if (Result finding = Check()) return finding;
     const Index large_hint = rejected + DrawDistance(random) - 1;
     if (!copy.BackOff(named, large_hint) || copy.next() > rejected) {
-      return Remark(Concat("if the last call has the hint ", large_hint, " instead, next becomes ",
-                           copy.next(), "; the leader must try again with entry ", rejected,
-                           " or an earlier one"));
+      return Remark(promise::kBackOff, "if the last call has the hint ", large_hint,
+                    " instead, next becomes ", copy.next(),
+                    "; the leader must try again with entry ", rejected, " or an earlier one");
     }
     if (!is_probing || want_.next == suggested) return std::nullopt;
-    return Remark(Concat("after ", done_.back(), ", next is ", want_.next, ", not ", suggested));
+    return Remark(promise::kBackOff, "after ", done_.back(), ", next is ", want_.next, ", not ",
+                  suggested);
   }
 
   Result Nudge() {
-    Note("Nudge()");
+    Note(promise::kNudge, "Nudge()");
     progress_.Nudge();
     if (want_.state == State::kReplicate && !want_.may_send) window_.erase(window_.begin());
     if (want_.state == State::kProbe) {
@@ -262,21 +265,21 @@ class Session final : public DrawnSession {
         DrawWeighted<Event>(random, {{kFailed, 1}, {kAlive, 1}, {kSent, 4}, {kTicks, 2}});
     bool has_failed = event == kFailed;
     if (has_failed) {
-      Note("SnapshotFailed()");
+      Note(promise::kSnapshotFailed, "SnapshotFailed()");
       progress_.SnapshotFailed();
     } else if (event == kAlive) {
-      Note("NoteSnapshotAlive()");
+      Note(promise::kSnapshotTicks, "NoteSnapshotAlive()");
       progress_.NoteSnapshotAlive();
       ticks_ = 0;
     } else if (event == kSent && want_.wants_snapshot) {
       snapshot_ = highest_ += DrawDistance(random);
-      Note(Concat("SnapshotSent(", snapshot_, ")"));
+      Note(promise::kSnapshot, Concat("SnapshotSent(", snapshot_, ")"));
       raft::Progress copy = progress_;
       copy.SnapshotSent(snapshot_ + 1);
       progress_.SnapshotSent(snapshot_);
       if (EncodingOf(copy) == EncodingOf(progress_)) {
-        return Wrong(Concat("EncodeTo() appends the same bytes after ", done_.back(),
-                            " as for a snapshot that ends one entry later"));
+        return Wrong(promise::kEncodeTo, "EncodeTo() appends the same bytes after ", done_.back(),
+                     " as for a snapshot that ends one entry later");
       }
       want_.wants_snapshot = false;
       want_.next = NextUpTo(snapshot_ + 1);
@@ -284,13 +287,14 @@ class Session final : public DrawnSession {
     } else {
       const uint64_t left = ticks_max_ - (snapshot_ == 0 ? 0 : ticks_);
       const uint64_t count = DrawShrunk(random, {1, left, 2, {left}, 2});
-      Note(Concat("TickSnapshot(", ticks_max_, "), ", Counted(count, "time")));
+      Note(promise::kSnapshotTicks,
+           Concat("TickSnapshot(", ticks_max_, "), ", Counted(count, "time")));
       const std::string before = EncodingOf(progress_);
       for (uint64_t i = 0; i < count; ++i) progress_.TickSnapshot(ticks_max_);
       ticks_ += count;
       has_failed = snapshot_ != 0 && count == left;
       if (FactsOf(progress_) == want_ && EncodingOf(progress_) != before) {
-        return Wrong("EncodeTo() must leave out the ticks");
+        return Wrong(promise::kEncodeTo, "EncodeTo() must leave out the ticks");
       }
     }
     if (has_failed && want_.state != State::kSnapshot) return Check(true);
@@ -312,15 +316,19 @@ class Session final : public DrawnSession {
       is_over_ = true;
       const std::string sentence = Concat("after ", done_.back(), ", the Progress is in ",
                                           Describe(facts), "; it must be in ", Describe(want_));
-      return is_remark ? Remark(sentence) : Wrong(sentence);
+      const bool is_window = facts.state == State::kReplicate && facts.messages == want_.messages &&
+                             facts.may_send != want_.may_send;
+      const Promise& promise = is_window ? promise::kWindow : called_;
+      return is_remark ? Remark(promise, sentence) : Wrong(promise, sentence);
     }
     const std::string bytes = EncodingOf(progress_);
-    if (!bytes.starts_with("other bytes")) return Wrong("EncodeTo() must append to its argument");
+    if (!bytes.starts_with("other bytes"))
+      return Wrong(promise::kEncodeTo, "EncodeTo() must append to its argument");
     // The search skips states that it takes for known ones.
     const Facts& known = encodings_.try_emplace(bytes, want_).first->second;
     if (known == want_) return std::nullopt;
-    return Wrong(Concat("EncodeTo() appends the same bytes in ", Describe(known), " as in ",
-                        Describe(want_)));
+    return Wrong(promise::kEncodeTo, "EncodeTo() appends the same bytes in ", Describe(known),
+                 " as in ", Describe(want_));
   }
 
   const raft::FlowLimits limits_;
@@ -335,6 +343,7 @@ class Session final : public DrawnSession {
   std::map<Index, size_t> window_;  // the bytes of each unanswered append, by its last entry
   std::map<std::string, Facts> encodings_;
   bool is_over_ = false;
+  Promise called_;  // the contract of the last call
   std::vector<std::string>& done_;
   const Scene scene_{[this](Picture& picture) { picture.Add(progress_); }};
 };

@@ -8,6 +8,7 @@
 #include "common/base/strings.h"
 #include "graders/raft/lone_member.h"
 #include "graders/raft/message_pattern.h"
+#include "graders/raft/promises.h"
 #include "graders/raft/raft_history.h"
 #include "graders/raft/raft_member.h"
 #include "graders/raft/scene.h"
@@ -79,7 +80,8 @@ class Session {
       if (!core_->HasReady()) return CheckFinished();
       if (Result finding = Take()) return finding;
     }
-    return Stuck("without further input, there is still a Ready after ten others");
+    return Stuck(promise::kReadysEnd,
+                 "without further input, there is still a Ready after ten others");
   }
 
  private:
@@ -113,7 +115,8 @@ class Session {
       core_->Step(append);
     }
     if (core_->log().last_index() > last.index) return std::nullopt;
-    return Stuck(Concat("the log still ends with entry ", last.index));
+    return Stuck(is_alone_ ? promise::kPropose : promise::kEntries,
+                 "the log still ends with entry ", last.index);
   }
 
   Result Propose(bool is_change) {
@@ -122,7 +125,7 @@ class Session {
     const auto type = is_change ? raft::EntryType::kConfChange : raft::EntryType::kNormal;
     if (!core_->Propose(type, {raft::Payload(Concat('p', ++proposals_))}).ok()) return std::nullopt;
     if (core_->log().At(core_->log().last_index()).type == type) return std::nullopt;
-    return Wrong("the new entry does not have the type of the proposal");
+    return Wrong(promise::kPropose, "the new entry does not have the type of the proposal");
   }
 
   Result Append(const Step& step) {
@@ -185,17 +188,18 @@ class Session {
     const Index written = Written();
     const Index stable = core_->log().stable();
     if (stable > written) {
-      return Wrong(Concat("the log counts the entries up to ", stable,
-                          " as stable, but only those up to ", written, " are on disk"));
+      return Wrong(promise::kStable, "the log counts the entries up to ", stable,
+                   " as stable, but only those up to ", written, " are on disk");
     }
     ready_ = core_->TakeReady();
     if (!ready_->entries.empty() && ready_->entries.front().index <= stable) {
-      return Wrong(Concat("the Ready has ", Describe(ready_->entries), ", but those up to ", stable,
-                          " are already on disk"));
+      return Wrong(promise::kUnstable, "the Ready has ", Describe(ready_->entries),
+                   ", but those up to ", stable, " are already on disk");
     }
     if (Result finding = CheckHardState()) return finding;
     if (ready_->must_sync != disk_.NeedsSync(*ready_)) {
       return Wrong(
+          promise::kMustSync,
           ready_->must_sync
               ? "the Ready requires a sync, and there is nothing to write but a commit index"
               : "the Ready requires no sync, and there is more to write than a commit index");
@@ -208,16 +212,17 @@ class Session {
   Result CheckHardState() const {
     const bool differs = !(core_->hard_state() == disk_.hard_state);
     if (!ready_->hard_state && differs) {
-      return Wrong(Concat("the Ready has no hard state, although the core has ",
-                          Describe(core_->hard_state()), ", and the disk has ",
-                          Describe(disk_.hard_state)));
+      return Wrong(promise::kHardState, "the Ready has no hard state, although the core has ",
+                   Describe(core_->hard_state()), ", and the disk has ",
+                   Describe(disk_.hard_state));
     }
     if (ready_->hard_state && !(*ready_->hard_state == core_->hard_state())) {
-      return Wrong(Concat("the Ready's hard state is ", Describe(*ready_->hard_state),
-                          "; the core's is ", Describe(core_->hard_state())));
+      return Wrong(promise::kHardState, "the Ready's hard state is ", Describe(*ready_->hard_state),
+                   "; the core's is ", Describe(core_->hard_state()));
     }
     if (ready_->hard_state && !differs) {
       return Wrong(
+          promise::kHardState,
           "the Ready has a hard state that is already on disk, which costs a useless write");
     }
     return std::nullopt;
@@ -232,13 +237,14 @@ class Session {
       is_same = after.entries[index - after.last_included.index - 1] == log.At(index);
     }
     if (after.members != core_->members()) {
-      return Wrong("the member does not have the membership that is on disk after this Ready");
+      return Wrong(promise::kSnapshotMembers,
+                   "the member does not have the membership that is on disk after this Ready");
     }
     if (!is_same) {
-      return Wrong(Concat(
-          "the Ready has ", Describe(ready_->entries),
-          "; after they are written, the disk still differs from the log, which ends with entry ",
-          log.last_index(), "; the entries up to ", written, " were already on disk"));
+      return Wrong(promise::kUnstable, "the Ready has ", Describe(ready_->entries),
+                   "; after they are written, the disk still differs "
+                   "from the log, which ends with entry ",
+                   log.last_index(), "; the entries up to ", written, " were already on disk");
     }
     return std::nullopt;
   }
@@ -247,21 +253,21 @@ class Session {
     Index next = applied_ + 1;
     for (const Entry& entry : ready_->committed) {
       if (entry.index != next) {
-        return Wrong(
-            Concat("the Ready hands out entry ", entry.index, ", but ", next,
-                   " is the next one to apply: each entry must be handed out once, in order"));
+        return Wrong(promise::kNextToApply, "the Ready hands out entry ", entry.index, ", but ",
+                     next,
+                     " is the next one to apply: each entry must be handed out once, in order");
       }
       ++next;
     }
     const Index last = next - 1;
     if (last > applied_ && last > core_->log().committed()) {
-      return Wrong(Concat("the Ready hands out entries up to ", last, ", but the commit index is ",
-                          core_->log().committed()));
+      return Wrong(promise::kNextToApply, "the Ready hands out entries up to ", last,
+                   ", but the commit index is ", core_->log().committed());
     }
     if (last > applied_ && last > written) {
-      return Wrong(Concat("the Ready hands out entries up to ", last,
-                          ", but the disk has only those up to ", written,
-                          ": after a crash, this member would have applied entries that it lacks"));
+      return Wrong(promise::kNextToApply, "the Ready hands out entries up to ", last,
+                   ", but the disk has only those up to ", written,
+                   ": after a crash, this member would have applied entries that it lacks");
     }
     return std::nullopt;
   }
@@ -292,23 +298,25 @@ class Session {
   // Checks that the new core has the state of the disk, and has nothing to write or to send.
   Result CheckRestart() {
     if (!(core_->hard_state() == disk_.hard_state)) {
-      return Wrong(Concat("a core that is started with ", Describe(disk_.hard_state), " has ",
-                          Describe(core_->hard_state())));
+      return Wrong(promise::kRestart, "a core that is started with ", Describe(disk_.hard_state),
+                   " has ", Describe(core_->hard_state()));
     }
     Result finding = Take();
     if (finding) return finding;
-    if (!ready_->messages.empty()) return Wrong("a core sends messages as soon as it starts");
+    if (!ready_->messages.empty())
+      return Wrong(promise::kStart, "a core sends messages as soon as it starts");
     return Advance();
   }
 
   Result CheckFinished() const {
     if (Written() != core_->log().last_index()) {
-      return Wrong(Concat("there is no Ready, but the disk has only the entries up to ", Written(),
-                          ", and the log ends with ", core_->log().last_index()));
+      return Wrong(promise::kUnstable,
+                   "there is no Ready, but the disk has only the entries up to ", Written(),
+                   ", and the log ends with ", core_->log().last_index());
     }
     if (applied_ == core_->log().committed()) return std::nullopt;
-    return Wrong(Concat("there is no Ready, but the committed entries from ", applied_ + 1, " to ",
-                        core_->log().committed(), " were never handed out"));
+    return Wrong(promise::kNextToApply, "there is no Ready, but the committed entries from ",
+                 applied_ + 1, " to ", core_->log().committed(), " were never handed out");
   }
 
   static std::string Describe(const raft::HardState& state) {

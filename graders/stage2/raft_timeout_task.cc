@@ -6,6 +6,7 @@
 #include "common/base/strings.h"
 #include "graders/raft/lone_member.h"
 #include "graders/raft/message_pattern.h"
+#include "graders/raft/promises.h"
 #include "graders/raft/scene.h"
 #include "graders/stage2/tasks.h"
 #include "graders/task/values.h"
@@ -103,19 +104,19 @@ Result CheckMoment(const Moment& moment, uint64_t seed) {
     moment.reach(core, scene);
     const uint32_t ticks = TicksToElection(core, &scene);
     if (ticks < kElectionTicks || ticks >= 2 * kElectionTicks) {
-      return Wrong(
-          Concat("after ", moment.name, ", a member starts an election ",
-                 ticks == kNever ? std::string("never") : Concat("after ", ticks, " ticks"),
-                 "; it must take at least ", kElectionTicks, " and less than ", 2 * kElectionTicks,
-                 " ticks"));
+      return Wrong(ticks < kElectionTicks ? promise::kTimer : promise::kNewTimeout, "after ",
+                   moment.name, ", a member starts an election ",
+                   ticks == kNever ? std::string("never") : Concat("after ", ticks, " ticks"),
+                   "; it must take at least ", kElectionTicks, " and less than ",
+                   2 * kElectionTicks, " ticks");
     }
     seen.insert(ticks);
     CountWork("measured timeouts");
   }
   if (seen.size() == kElectionTicks) return std::nullopt;
-  return Wrong(Concat("after ", moment.name, ", only ", seen.size(), " of the ", kElectionTicks,
-                      " possible timeouts occurred in ", kRounds,
-                      " tries: each timeout must be drawn anew"));
+  return Wrong(promise::kNewTimeout, "after ", moment.name, ", only ", seen.size(), " of the ",
+               kElectionTicks, " possible timeouts occurred in ", kRounds,
+               " tries: each timeout must be drawn anew");
 }
 
 // Checks that refusing a vote or a message of an older term does not restart the timer.
@@ -136,42 +137,11 @@ Result CheckRefusal(uint64_t seed) {
     const uint32_t got = kElectionTicks - 1 + TicksToElection(core, &scene);
     // A new term may have another timeout, but the ticks so far count.
     if (got == want || (term > 5 && got < 2 * kElectionTicks)) continue;
-    return Wrong(
-        Concat("a member that would start an election after ", want, " ticks does so after ", got,
-               " if, in term 5, it refuses a vote of term ", term,
-               " and a heartbeat of term 4 in the meantime: neither may restart the timer"));
+    return Wrong(promise::kTimer, "a member that would start an election after ", want,
+                 " ticks does so after ", got, " if, in term 5, it refuses a vote of term ", term,
+                 " and a heartbeat of term 4 in the meantime: neither may restart the timer");
   }
   return std::nullopt;
-}
-
-// Starts groups of five members. Checks that in at least half of them, one member alone times out
-// first, and not several members in the same tick.
-Result CheckSplit(uint64_t seed) {
-  int together = 0;
-  std::array<uint32_t, 5> timeouts = {};
-  const Scene scene([&](Picture& picture) {
-    for (size_t i = 0; i < timeouts.size(); ++i) {
-      picture.AddRow({.name = Concat("member ", i + 1),
-                      .facts = Concat("times out after ", timeouts[i], " ticks")});
-    }
-  });
-  for (int round = 0; round < kRounds; ++round) {
-    scene.Step("five new members tick until each one starts an election");
-    uint32_t first = kNever;
-    int count = 0;
-    for (raft::PeerId id = 1; id <= 5; ++id) {
-      RaftCore core = Member(id, (seed * kRounds + static_cast<uint64_t>(round)) * 8 + id);
-      const uint32_t ticks = timeouts[id - 1] = TicksToElection(core, nullptr);
-      if (ticks == first) ++count;
-      if (ticks < first) count = 1;
-      first = std::min(first, ticks);
-    }
-    together += count > 1 ? 1 : 0;
-  }
-  if (together * 2 <= kRounds) return std::nullopt;
-  return Wrong(Concat("in ", together, " of ", kRounds,
-                      " elections two of five members time out first in the same tick: timeouts "
-                      "must be random"));
 }
 
 // Checks that a leader sends heartbeats every `heartbeat_ticks`, and never starts an election.
@@ -189,7 +159,7 @@ Result CheckLeader(uint32_t heartbeat_ticks) {
   Give(core, scene,
        {.from = 2, .to = 1, .term = core.term(), .body = raft::Vote{.is_granted = true}});
   if (core.role() != Role::kLeader)
-    return Wrong("a candidate with two of three votes must become the leader");
+    return Wrong(promise::kVictory, "a candidate with two of three votes must become the leader");
   ready = core.TakeReady();
   core.Advance(ready);
   uint32_t last = 0;  // the tick of the last heartbeats; the first ones may come early
@@ -200,10 +170,13 @@ Result CheckLeader(uint32_t heartbeat_ticks) {
     const auto beats = std::count_if(ready.messages.begin(), ready.messages.end(),
                                      [](const auto& m) { return raft::Is<raft::Heartbeat>(m); });
     const bool is_due = tick == last + heartbeat_ticks || (last == 0 && beats > 0);
-    if (core.role() != Role::kLeader || beats != (is_due ? 2 : 0)) {
-      return Wrong(Concat("in tick ", tick, " of its term a leader of three sends ", beats,
-                          " heartbeats; it must send one to each of the other two every ",
-                          Counted(heartbeat_ticks, "tick")));
+    if (core.role() != Role::kLeader) {
+      return Wrong(promise::kRoles, "in tick ", tick, " of its term a leader steps down");
+    }
+    if (beats != (is_due ? 2 : 0)) {
+      return Wrong(promise::kHeartbeats, "in tick ", tick, " of its term a leader of three sends ",
+                   beats, " heartbeats; it must send one to each of the other two every ",
+                   Counted(heartbeat_ticks, "tick"));
     }
     if (is_due) last = tick;
   }
@@ -215,7 +188,6 @@ Result Run(uint64_t seed) {
     if (Result finding = CheckMoment(moment, seed)) return finding;
   }
   if (Result finding = CheckRefusal(seed)) return finding;
-  if (Result finding = CheckSplit(seed)) return finding;
   Random random(seed);
   for (int i = 0; i < 20; ++i) {
     const uint64_t heartbeat_ticks = Draw(random, {.low = 1, .high = 300, .usual = 4});

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "common/base/strings.h"
+#include "graders/raft/promises.h"
 #include "graders/sim/world.h"
 #include "graders/task/cost.h"
 
@@ -63,8 +64,11 @@ class WriteMeter {
 
   // Fills `sheet` after Run(). `syncs` is the sum of all members.
   Result Fill(uint64_t syncs, CostSheet& sheet) {
-    if (done_ != kWrites) return Stuck(Concat(done_, " of ", kWrites, " writes have ended"));
-    if (is_too_early_) return Wrong("a write has ended before a majority could have stored it");
+    if (done_ != kWrites)
+      return Stuck(promise::kLiveness, done_, " of ", kWrites, " writes have ended");
+    if (is_too_early_)
+      return Wrong(promise::kCommittedIsStored,
+                   "a write has ended before a majority could have stored it");
     constexpr std::chrono::microseconds kUnit(1);
     const sim::LinkStats after = world_.network().total();
     const uint64_t followers = world_.node_count() - 1;

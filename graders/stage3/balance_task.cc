@@ -7,6 +7,7 @@
 
 #include "common/base/strings.h"
 #include "graders/stage3/placement_scene.h"
+#include "graders/stage3/scheduler_promises.h"
 #include "graders/stage3/scheduler_tasks.h"
 #include "graders/task/step_parts.h"
 #include "stage3-multiraft/scheduler/balance_leader.h"
@@ -76,11 +77,11 @@ Result Judge(const std::string& function, const std::optional<scheduler::Operato
              Worth (*worth)(const PlacementScene&, const PlannedChange&)) {
   if (returned) {
     const PlannedChange plan = ChangeOf(returned, scene);
-    Worth made = worth(scene, plan);
-    if (made.harm.empty()) made.harm = FlawOf(*returned, scene);
+    const Worth made = worth(scene, plan);
     CountWork(plan.add != 0 ? "planned moves" : "planned transfers");
-    if (made.harm.empty()) return std::nullopt;
-    return Wrong(Concat(function, " plans to ", Describe(plan), ", but ", made.harm, made.result));
+    if (made.harm.empty()) return FlawOf(function, *returned, scene);
+    return Wrong(worth == WorthOfMove ? promise::kMoveAllowed : promise::kTransferAllowed, function,
+                 " plans to ", Describe(plan), ", but ", made.harm, made.result);
   }
   std::vector<PlannedChange> changes;
   for (const StoreId peer : scene.peers) {
@@ -92,7 +93,8 @@ Result Judge(const std::string& function, const std::optional<scheduler::Operato
   for (const PlannedChange& change : changes) {
     const Worth missed = worth(scene, change);
     if (!missed.is_needed) continue;
-    return Stuck(Concat(function, " does nothing, but it could ", Describe(change), missed.result));
+    return Stuck(worth == WorthOfMove ? promise::kMoveRequired : promise::kTransferRequired,
+                 function, " does nothing, but it could ", Describe(change), missed.result);
   }
   return std::nullopt;
 }

@@ -6,6 +6,7 @@
 
 #include "common/base/strings.h"
 #include "graders/cluster/region_watch.h"
+#include "graders/stage3/region_promises.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage2-raftkv/raftstore/stored_message.h"
 
@@ -74,12 +75,12 @@ Result LifeWatch::OnStranger(const raftstore::Stranger& stranger, raftstore::Rea
   // A crash may have hidden the end of a later peer.
   const bool is_last = stranger.removed >= known.removed && proven_.contains(stranger.removed);
   if (is_last && conf_ver >= removed_at && conf_ver <= known.proven_at) return std::nullopt;
-  return Wrong(Concat("the store has ended ", NameOfPeer(known.removed, region),
-                      ", which is no member since conf_ver ", removed_at,
-                      ", but it tells the policy that it has removed peer ", stranger.removed,
-                      stranger.tombstone == nullptr
-                          ? ", and has no tombstone"
-                          : Concat(", and has a tombstone with conf_ver ", conf_ver)));
+  return Wrong(promise::kTombstone, "the store has ended ", NameOfPeer(known.removed, region),
+               ", which is no member since conf_ver ", removed_at,
+               ", but it tells the policy that it has removed peer ", stranger.removed,
+               stranger.tombstone == nullptr
+                   ? ", and has no tombstone"
+                   : Concat(", and has a tombstone with conf_ver ", conf_ver));
 }
 
 void LifeWatch::OnTick() {
@@ -106,8 +107,8 @@ Result LifeWatch::CheckPeers() {
                        (peer->HasRegion() || !known.has_data);
     if (known.peer != 0 && !stays) {
       if (!proven_.contains(known.peer)) {
-        return Wrong(Concat(NameOfPeer(known.peer, region),
-                            " has ended, but no message proves its removal"));
+        return Wrong(promise::kPeerEnds, NameOfPeer(known.peer, region),
+                     " has ended, but no message proves its removal");
       }
       known.ending = std::exchange(known.peer, 0);
     }
@@ -123,12 +124,15 @@ Result LifeWatch::CheckBegin(const raftstore::Peer& peer, Life& known) {
   if (known.peer == 0) {
     const std::string name = NameOfPeer(id, peer.region_id());
     Bury(known);
-    if (gone_.contains(id)) return Wrong(name + " was removed, but has begun again");
+    if (gone_.contains(id))
+      return Wrong(promise::kNeverBack, name + " was removed, but has begun again");
     if (!history_.regions.at(peer.region_id()).removals.contains(id)) {
-      return Wrong(name + " has begun, but it never was a member on this store");
+      return Wrong(promise::kPeerBegins,
+                   name + " has begun, but it never was a member on this store");
     }
     if (!peer.HasRegion() && known.invited == 0) {
-      return Wrong(name + " has begun without data, although the policy has not allowed this");
+      return Wrong(promise::kPeerBegins,
+                   name + " has begun without data, although the policy has not allowed this");
     }
     if (peer.HasRegion() && known.kept.first == id) owed_[id] = known.kept.second;
     CountWork("peers that began");
@@ -149,15 +153,16 @@ Result LifeWatch::CheckVotes(const raftstore::Peer& peer) {
   const bool keeps_vote = before.vote == raft::kNone || now.vote == before.vote;
   if (!proven_.contains(id) &&
       (now.term < before.term || (now.term == before.term && !keeps_vote))) {
-    return Wrong(Concat(has(), ", but it had term ", before.term, " and vote ", before.vote,
-                        ", which it must keep"));
+    return Wrong(promise::kKeepsVote, has(), ", but it had term ", before.term, " and vote ",
+                 before.vote, ", which it must keep");
   }
   const metapb::Region& first = history_.regions.at(peer.region_id()).moments[0].region;
   const bool is_unasked =
       now.vote == MemberOn(first, history_.store + 2).id() && !asked_.contains({id, now.term});
   if (!is_unasked && now.term <= std::max(told_[id], kHistoryTerm)) return std::nullopt;
   const std::string sentence = has() + ", which it can only have inherited from an earlier peer";
-  return has_restarted_ ? Remark(sentence) : Wrong(sentence);
+  return has_restarted_ ? Remark(promise::kLeavesNothing, sentence)
+                        : Wrong(promise::kLeavesNothing, sentence);
 }
 
 Result LifeWatch::CheckAtRest() {
@@ -166,17 +171,18 @@ Result LifeWatch::CheckAtRest() {
     const raftstore::Peer* peer = lone_.store().peer(region);
     const Life& known = life(region);
     if (peer != nullptr && peer->core().term() < owed_[peer->self().id()]) {
-      return Wrong(Concat("a split has created ", NameOfPeer(peer->self().id(), region),
-                          ", but it has not got the last message that the policy has kept"));
+      return Wrong(promise::kKeeps, "a split has created ", NameOfPeer(peer->self().id(), region),
+                   ", but it has not got the last message that the policy has kept");
     }
     if (peer != nullptr && peer->HasRegion()) {
       held.push_back(peer->region());
       if (Result found = CheckSplits(*peer)) return found;
     } else if (HasLog(lone_.engines().raft, region)) {
-      return Wrong(
-          Concat("the raft engine still has the log of a removed peer of region ", region));
+      return Wrong(promise::kLeavesNothing,
+                   "the raft engine still has the log of a removed peer of region ", region);
     } else if ((known.ending != 0 || known.removed != 0) && !SavedState(region)) {
-      return Wrong(Concat("a peer of region ", region, " has ended, but has left no tombstone"));
+      return Wrong(promise::kLeavesNothing, "a peer of region ", region,
+                   " has ended, but has left no tombstone");
     }
   }
   if (Result found = CheckKvEngine(lone_.engines().kv, history_, held)) return found;
@@ -194,9 +200,9 @@ Result LifeWatch::CheckSplits(const raftstore::Peer& peer) {
     const auto state = SavedState(region.id());
     const bool may_end = member == 0 || proven_.contains(member);
     if (state && (may_end || *state != raft_serverpb::Tombstone)) continue;
-    return Wrong(Concat("the store has applied the split that creates ", ToString(region),
-                        ", but has ", may_end ? "neither a peer nor a tombstone" : "no peer",
-                        " of it"));
+    return Wrong(promise::kSplitBegins, "the store has applied the split that creates ",
+                 ToString(region), ", but has ",
+                 may_end ? "neither a peer nor a tombstone" : "no peer", " of it");
   }
   return std::nullopt;
 }

@@ -9,6 +9,7 @@
 #include "common/base/strings.h"
 #include "graders/cluster/region_watch.h"
 #include "graders/cluster/store_process.h"
+#include "graders/stage3/region_promises.h"
 #include "stage2-raftkv/raft/wire.h"
 #include "stage2-raftkv/raftstore/region.h"
 
@@ -96,7 +97,8 @@ Result CheckKvEngine(lsm::DB& kv, const ClusterHistory& history,
                      const std::vector<metapb::Region>& held) {
   const auto states = raftstore::ReadRegionStates(kv);
   auto data = ContentOf(kv, {});
-  if (!states.ok() || !data.ok()) return Wrong("the kv engine cannot be read");
+  if (!states.ok()) return FailedCall("the states of the regions are unreadable", states.status());
+  if (!data.ok()) return FailedCall("the kv engine cannot be read", data.status());
   std::map<uint64_t, metapb::Region> saved;
   for (const raft_serverpb::RegionLocalState& local : *states) {
     const metapb::Region& region = local.region();
@@ -104,27 +106,30 @@ Result CheckKvEngine(lsm::DB& kv, const ClusterHistory& history,
       saved[region.id()] = region;
     } else if (kv.Get({}, raftstore::kMetaFamily, raftstore::ApplyStateKey(region.id()))
                    .value_or(std::nullopt)) {
-      return Wrong(Concat("region ", region.id(), " has a tombstone, but still an apply state"));
+      return Wrong(promise::kRegionEnds, "region ", region.id(),
+                   " has a tombstone, but still an apply state");
     }
   }
   for (const metapb::Region& region : held) {
     const auto state = saved.extract(region.id());
     if (state && state.mapped().SerializeAsString() == region.SerializeAsString()) continue;
-    return Wrong(Concat("the store has ", ToString(region), ", but the kv engine has ",
-                        state ? ToString(state.mapped()) : "no such region"));
+    return Wrong(promise::kRegionBegins, "the store has ", ToString(region),
+                 ", but the kv engine has ", state ? ToString(state.mapped()) : "no such region");
   }
   if (!saved.empty()) {
-    return Wrong(Concat("the kv engine has ", ToString(saved.begin()->second),
-                        ", but the store has no such peer, so it must be a tombstone"));
+    return Wrong(promise::kLeavesNothing, "the kv engine has ", ToString(saved.begin()->second),
+                 ", but the store has no such peer, so it must be a tombstone");
   }
   std::sort(data->begin(), data->end());
   const std::vector<std::string> expected = history.DataOf(held);
   const auto [found, right] = std::ranges::mismatch(*data, expected);
   if (right != expected.end() && (found == data->end() || *right < *found)) {
-    return Wrong(Concat("the pair ", Quote(*right), " is lost, but its region is still here"));
+    return Wrong(promise::kLeavesNothing, "the pair ", Quote(*right),
+                 " is lost, but its region is still here");
   }
   if (found == data->end()) return std::nullopt;
-  return Wrong(Concat("the kv engine has the pair ", Quote(*found), " of no region of this store"));
+  return Wrong(promise::kLeavesNothing, "the kv engine has the pair ", Quote(*found),
+               " of no region of this store");
 }
 
 }  // namespace tinykv::grading

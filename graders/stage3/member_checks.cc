@@ -10,6 +10,7 @@
 #include "common/base/strings.h"
 #include "graders/raft/lone_member.h"
 #include "graders/raft/message_pattern.h"
+#include "graders/raft/promises.h"
 #include "graders/raft/step_watch.h"
 #include "stage3-multiraft/raft/leader_transfer.h"
 #include "stage3-multiraft/raft/membership_change.h"
@@ -26,15 +27,20 @@ using raft::Role;
 constexpr uint64_t kPrograms = 1500;
 
 // Checks the result of a proposal to a leader. `objection` says why it must be refused, or is "".
-Result CheckProposal(const absl::Status& status, const std::string& objection) {
+Result CheckProposal(const Promise& promise, const absl::Status& status,
+                     const std::string& objection) {
   if (objection.empty()) {
     if (status.ok()) return std::nullopt;
-    return Wrong(Concat("the leader must accept this proposal, but returns ", status.ToString()));
+    return Wrong(promise, "the leader must accept this proposal, but returns ", status.ToString());
   }
   CountWork("refused proposals");
   if (absl::IsUnavailable(status)) return std::nullopt;
-  return Wrong(Concat("the proposal returns ", status.ToString(),
-                      "; it must be refused with kUnavailable, because ", objection));
+  return Wrong(promise, "the proposal returns ", status.ToString(),
+               "; it must be refused with kUnavailable, because ", objection);
+}
+
+Promise PromiseOf(const Message& message) {
+  return raft::Is<raft::TimeoutNow>(message) ? promise::kTimeoutNow : promise::kForward;
 }
 
 class TransferCheck final : public FeatureCheck {
@@ -55,7 +61,9 @@ class TransferCheck final : public FeatureCheck {
     if (input.is_tick && is_leader_) finding = OnTick(core);
     if (input.message != nullptr) finding = OnMessage(core, *input.message);
     if (input.proposal != nullptr && is_leader_) {
-      finding = CheckProposal(*input.proposal, transfer_.target == kNone ? "" : "of a transfer");
+      finding =
+          CheckProposal(transfer_.target == kNone ? promise::kTransferEnds : promise::kNoProposals,
+                        *input.proposal, transfer_.target == kNone ? "" : "of a transfer");
     }
     if (finding) return finding;
     is_leader_ = core.role() == Role::kLeader;
@@ -67,10 +75,9 @@ class TransferCheck final : public FeatureCheck {
     // A transfer may end before the next tick if its target has left.
     if (feature_->target() == kNone && !core.members().contains(transfer_.target)) transfer_ = {};
     if (feature_->target() != transfer_.target) {
-      return Wrong(Concat("target() is ", feature_->target(), ", but must be ", transfer_.target,
-                          "; the last transfer began ", Counted(before.ticks, "tick"),
-                          " before the last input, and election_ticks is ",
-                          core.options().election_ticks));
+      return Wrong(promise::kTransferEnds, "target() is ", feature_->target(), ", but must be ",
+                   transfer_.target, "; the last transfer began ", Counted(before.ticks, "tick"),
+                   " before the last input, and election_ticks is ", core.options().election_ticks);
     }
     return CheckEncoding(input.is_tick && transfer_.target == before.target &&
                          before.target != kNone);
@@ -81,10 +88,10 @@ class TransferCheck final : public FeatureCheck {
       if (!Handles(message)) continue;
       const auto due = std::find(due_.begin(), due_.end(), message);
       if (due == due_.end()) {
-        return Wrong(Concat("the member sends ", Describe(message),
-                            raft::Is<raft::TimeoutNow>(message)
-                                ? ", but a target gets this only once, when it has all entries"
-                                : ", but only a follower passes a request on, once and unchanged"));
+        return Wrong(PromiseOf(message), "the member sends ", Describe(message),
+                     raft::Is<raft::TimeoutNow>(message)
+                         ? ", but a target gets this only once, when it has all entries"
+                         : ", but only a follower passes a request on, once and unchanged");
       }
       due_.erase(due);
       CountWork("messages for transfers");
@@ -93,7 +100,8 @@ class TransferCheck final : public FeatureCheck {
       return due.term == 0 || due.term >= term_;
     };
     const auto missing = std::find_if(due_.begin(), due_.end(), is_current);
-    if (missing != due_.end()) return Wrong("the member does not send " + Describe(*missing));
+    if (missing != due_.end())
+      return Wrong(PromiseOf(*missing), "the member does not send " + Describe(*missing));
     due_.clear();
     return std::nullopt;
   }
@@ -109,10 +117,12 @@ class TransferCheck final : public FeatureCheck {
     if (!Handles(message) || (message.term != 0 && message.term < term_)) return std::nullopt;
     if (raft::Is<raft::TimeoutNow>(message)) {
       if (!IsEligible(core) || core.term() == message.term + 1) return std::nullopt;
-      return Wrong(Concat("after ", Describe(message), ", the member must start an election"));
+      return Wrong(promise::kTimeoutNow, "after ", Describe(message),
+                   ", the member must start an election");
     }
     if (!is_leader_ || message.term > term_) {
-      if (core.term() > std::max(term_, message.term)) return Wrong("a request starts an election");
+      if (core.term() > std::max(term_, message.term))
+        return Wrong(promise::kForward, "a request starts an election");
       if (core.leader() == kNone) return std::nullopt;
       due_.push_back({message.from, core.leader(), message.term, message.body});
       return std::nullopt;
@@ -143,13 +153,16 @@ class TransferCheck final : public FeatureCheck {
     if (core.term() == term_) {
       if (!must_elect) return std::nullopt;
       return Wrong(
+          promise::kElectsAgain,
           "a tick ends a transfer that has sent TimeoutNow, but the leader keeps its term");
     }
     if (!may_elect) {
-      return Wrong("the leader leaves its term, although no transfer has ended after a TimeoutNow");
+      return Wrong(promise::kKeepsTerm,
+                   "the leader leaves its term, although no transfer has ended after a TimeoutNow");
     }
     if (core.role() != Role::kFollower || !IsEligible(core)) return std::nullopt;
-    return Wrong("the leader gives up a transfer and its term, but starts no election");
+    return Wrong(promise::kElectsAgain,
+                 "the leader gives up a transfer and its term, but starts no election");
   }
 
   void NoteDueOrder(const RaftCore& core) {
@@ -164,11 +177,13 @@ class TransferCheck final : public FeatureCheck {
   Result CheckEncoding(bool is_only_older) {
     const std::string bytes = feature_->EncodeState();
     if (std::exchange(encoding_, bytes) != bytes && is_only_older) {
-      return Wrong("a tick changes EncodeState(), which must leave out timers");
+      return Wrong(promise::kTransferEncoding,
+                   "a tick changes EncodeState(), which must leave out timers");
     }
     const Transfer& known = encodings_.try_emplace(bytes, transfer_).first->second;
     if (known.target == transfer_.target && known.is_told == transfer_.is_told) return std::nullopt;
-    return Remark("EncodeState() must show the target, and whether it has got TimeoutNow");
+    return Remark(promise::kTransferEncoding,
+                  "EncodeState() must show the target, and whether it has got TimeoutNow");
   }
 
   const raft::LeaderTransfer* feature_ = nullptr;
@@ -196,10 +211,10 @@ class ChangeCheck final : public FeatureCheck {
       if (log.At(index).type == raft::EntryType::kConfChange) change_ = index;
     }
     if (core.HasChangeInProgress() != (change_ != 0 || input.are_elections_held)) {
-      return Wrong(Concat("HasChangeInProgress() must be ",
-                          change_ != 0 ? Concat("true, because entry ", change_, " is not applied")
-                          : input.are_elections_held ? "true, because elections are held"
-                                                     : "false, because all changes are applied"));
+      return Wrong(promise::kChangeInProgress, "HasChangeInProgress() must be ",
+                   change_ != 0 ? Concat("true, because entry ", change_, " is not applied")
+                   : input.are_elections_held ? "true, because elections are held"
+                                              : "false, because all changes are applied");
     }
     if (core.role() != Role::kLeader) return std::nullopt;
     if (input.is_switch && !input.is_ready_out) return CheckCounted(core);
@@ -208,9 +223,14 @@ class ChangeCheck final : public FeatureCheck {
     if (!core.has_committed_in_term()) objection = "the leader has committed no entry of its term";
     if (input.are_elections_held) objection = "the owner has not applied the last change";
     if (earlier != 0) objection = Concat("the change in entry ", earlier, " is not applied");
-    if (input.type != raft::EntryType::kConfChange) return CheckProposal(*input.proposal, "");
+    if (input.type != raft::EntryType::kConfChange)
+      return CheckProposal(promise::kOthersPass, *input.proposal, "");
     if (input.proposal->ok()) CountWork("accepted changes");
-    return CheckProposal(*input.proposal, objection);
+    const bool is_second = earlier != 0 || input.are_elections_held;
+    return CheckProposal(objection.empty() ? promise::kOthersPass
+                         : is_second       ? promise::kOneChange
+                                           : promise::kOwnEntryFirst,
+                         *input.proposal, objection);
   }
 
  private:
@@ -223,10 +243,12 @@ class ChangeCheck final : public FeatureCheck {
     RaftCore counted = core;
     counted.Step({other, core.id(), core.term(), raft::HeartbeatResponse{}});
     if (plain.LeaseEnd() != counted.LeaseEnd()) {
-      return Wrong("after SwitchMembership(), the lease must follow from the new members' answers");
+      return Wrong(promise::kSwitch,
+                   "after SwitchMembership(), the lease must follow from the new members' answers");
     }
     if (plain.TakeReady().reads.size() == counted.TakeReady().reads.size()) return std::nullopt;
-    return Wrong("after SwitchMembership(), a read waits that the new members have confirmed");
+    return Wrong(promise::kSwitch,
+                 "after SwitchMembership(), a read waits that the new members have confirmed");
   }
 
   raft::Index change_ = 0;  // the last change in the log that is not applied; 0 if there is none

@@ -8,6 +8,7 @@
 #include "common/base/proto_text.h"
 #include "common/base/strings.h"
 #include "graders/stage3/drawn_program.h"
+#include "graders/stage3/scheduler_promises.h"
 #include "graders/stage3/scheduler_tasks.h"
 #include "graders/task/step_parts.h"
 #include "graders/task/values.h"
@@ -105,6 +106,7 @@ class Session {
   struct Expected {
     scheduler::Step step = {};
     std::string reason = {};
+    Promise promise = promise::kStepOrder;
   };
 
   metapb::Peer NewPeerOn(StoreId store) {
@@ -172,11 +174,11 @@ class Session {
     const bool is_done = may_end && step.kind == scheduler::Step::Kind::kDone;
     if (!is_done && (step.kind != expected.step.kind ||
                      step.order.SerializeAsString() != expected.step.order.SerializeAsString())) {
-      return Wrong(Concat("NextStep() returns ", Describe(step), ", but must return ",
-                          Describe(expected.step), ": ", expected.reason,
-                          Describe(step) == Describe(expected.step)
-                              ? Concat("; the orders differ: ", ProtoText(step.order))
-                              : ""));
+      return Wrong(expected.promise, "NextStep() returns ", Describe(step), ", but must return ",
+                   Describe(expected.step), ": ", expected.reason,
+                   Describe(step) == Describe(expected.step)
+                       ? Concat("; the orders differ: ", ProtoText(step.order))
+                       : "");
     }
     CountWork("steps of plans");
     has_ended_ =
@@ -192,7 +194,9 @@ class Session {
     using Kind = scheduler::Step::Kind;
     const StoreId leader = region_.leader().store_id();
     if (is_changed_by_others_) {
-      return {{.kind = Kind::kObsolete}, "the peers have also changed in another way"};
+      return {{.kind = Kind::kObsolete},
+              "the peers have also changed in another way",
+              promise::kOtherChange};
     }
     if (plan_.add.store_id() != 0 && FindPeer(region_, plan_.add.id()) == nullptr) {
       return {{.kind = Kind::kOrder, .order = AddPeer(region_, plan_.add)},
@@ -211,7 +215,9 @@ class Session {
       return {{.kind = Kind::kDone}, "all parts are executed"};
     }
     if (leader == plan_.remove.store_id()) {
-      return {{.kind = Kind::kObsolete}, "the peer to remove leads, and has no successor"};
+      return {{.kind = Kind::kObsolete},
+              "the peer to remove leads, and has no successor",
+              promise::kNoSuccessor};
     }
     return {{.kind = Kind::kOrder, .order = RemovePeer(region_, plan_.remove)},
             "only this part is left"};

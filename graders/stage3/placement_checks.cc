@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/strings.h"
+#include "graders/stage3/scheduler_promises.h"
 
 namespace tinykv::grading {
 namespace {
@@ -32,17 +33,20 @@ Result CheckRegion(const FakeCluster& cluster, const scheduler::RegionReport& re
     const FakeCluster::Store& store = cluster.stores().at(peer.store_id());
     zones.insert(store.record.location());
     if (IsInService(store)) continue;
-    return Stuck(Concat(name, " still has a peer on store ", peer.store_id(), ", which is ",
-                        store.is_alive ? "Offline" : "dead"));
+    return Stuck(store.is_alive ? promise::kSpread : promise::kReplicas, name,
+                 " still has a peer on store ", peer.store_id(), ", which is ",
+                 store.is_alive ? "Offline" : "dead");
   }
   const size_t peers = region.region().peers_size();
   if (peers != replicas) {
-    return Stuck(Concat(name, " has ", Counted(peers, "peer"), " instead of ", replicas));
+    return Stuck(promise::kReplicas, name, " has ", Counted(peers, "peer"), " instead of ",
+                 replicas);
   }
-  if (!region.pending_peers().empty()) return Stuck(Concat(name, " has a peer without data"));
+  if (!region.pending_peers().empty())
+    return Stuck(promise::kReplicas, name, " has a peer without data");
   if (zones.size() >= zones_min) return std::nullopt;
-  return Stuck(Concat(name, " has peers in only ", Counted(zones.size(), "zone"), "; possible are ",
-                      zones_min));
+  return Stuck(promise::kSpread, name, " has peers in only ", Counted(zones.size(), "zone"),
+               "; possible are ", zones_min);
 }
 
 // Checks what the scheduler believes about the stores. REQUIRES: no operator is running.
@@ -53,10 +57,10 @@ Result CheckLoads(const FakeCluster& cluster) {
         store.bytes == usage.bytes) {
       continue;
     }
-    return Wrong(Concat("store ", id, " has ", Counted(usage.peers, "peer"), ", ",
-                        Counted(usage.leaders, "leader"), " and ", InMib(usage.bytes),
-                        " MiB; but the scheduler counts ", store.peers, ", ", store.leaders,
-                        " and ", InMib(store.bytes)));
+    return Wrong(promise::kStoreLoad, "store ", id, " has ", Counted(usage.peers, "peer"), ", ",
+                 Counted(usage.leaders, "leader"), " and ", InMib(usage.bytes),
+                 " MiB; but the scheduler counts ", store.peers, ", ", store.leaders, " and ",
+                 InMib(store.bytes));
   }
   return std::nullopt;
 }
@@ -75,7 +79,7 @@ bool IsInService(const FakeCluster::Store& store) {
 Result RunRounds(FakeCluster& cluster, int rounds) {
   for (int round = 0; round < rounds; ++round) {
     cluster.RunRound();
-    if (!cluster.violation().empty()) return Wrong(cluster.violation());
+    if (!cluster.violation().empty()) return Wrong(promise::kHealthy, cluster.violation());
   }
   return std::nullopt;
 }
@@ -90,8 +94,8 @@ Result Settle(FakeCluster& cluster) {
     quiet = cluster.cost().orders == orders ? quiet + 1 : 0;
     if (quiet == kQuietRounds) return std::nullopt;
   }
-  return Stuck(Concat("nothing else happens, but after ", kRoundsMax,
-                      " rounds the scheduler still gives orders"));
+  return Stuck(promise::kOrdersEnd, "nothing else happens, but after ", kRoundsMax,
+               " rounds the scheduler still gives orders");
 }
 
 Result CheckRegions(const FakeCluster& cluster, size_t replicas) {
@@ -101,9 +105,9 @@ Result CheckRegions(const FakeCluster& cluster, size_t replicas) {
   }
   const scheduler::RegionTree& known = cluster.scheduler().regions();
   if (!known.IsComplete() || known.size() != cluster.regions().size()) {
-    return Wrong(Concat("there are ", Counted(cluster.regions().size(), "region"),
-                        ", and all have reported; but the scheduler knows ", known.size(),
-                        known.IsComplete() ? "" : ", and lacks some keys"));
+    return Wrong(promise::kNewReport, "there are ", Counted(cluster.regions().size(), "region"),
+                 ", and all have reported; but the scheduler knows ", known.size(),
+                 known.IsComplete() ? "" : ", and lacks some keys");
   }
   CountWork("regions at rest", cluster.regions().size());
   CountWork("orders", cluster.cost().orders);
@@ -121,9 +125,9 @@ Result CheckBalance(const FakeCluster& cluster) {
       fullest = std::max(fullest, std::pair(usage.at(id).bytes, id));
     }
     if (fullest.first <= emptiest.first + 2 * kRegionBytesMax + fullest.first / 20) continue;
-    return Stuck(Concat("the scheduler is quiet, but store ", fullest.second, " has ",
-                        InMib(fullest.first), " MiB, and store ", emptiest.second, " only ",
-                        InMib(emptiest.first)));
+    return Stuck(promise::kMoveRequired, "the scheduler is quiet, but store ", fullest.second,
+                 " has ", InMib(fullest.first), " MiB, and store ", emptiest.second, " only ",
+                 InMib(emptiest.first));
   }
   return std::nullopt;
 }
@@ -138,9 +142,9 @@ Result CheckLeaders(const FakeCluster& cluster) {
       const uint64_t next_load = usage.at(to).leader_load + scheduler::LeaderLoadOf(region.now);
       // The scheduler accepts a difference of 10 %, and the rates have just changed.
       if (to == from || next_load * 10 > load * 8) continue;
-      return Stuck(Concat("the scheduler is quiet, but as a leader, store ", from,
-                          " has a load of ", load, "; with region ", id, ", store ", to,
-                          " would have only ", next_load));
+      return Stuck(promise::kTransferRequired, "the scheduler is quiet, but as a leader, store ",
+                   from, " has a load of ", load, "; with region ", id, ", store ", to,
+                   " would have only ", next_load);
     }
   }
   return std::nullopt;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/strings.h"
+#include "graders/stage3/scheduler_promises.h"
 #include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "graders/task/step_parts.h"
@@ -284,16 +285,20 @@ PlannedChange ChangeOf(const std::optional<scheduler::Operator>& plan,
           .remove = number(plan->remove.store_id())};
 }
 
-std::string FlawOf(const scheduler::Operator& plan, const PlacementScene& scene) {
+Result FlawOf(const std::string& function, const scheduler::Operator& plan,
+              const PlacementScene& scene) {
   const scheduler::RegionReport report = ReportOf(scene);
   if (plan.conf_ver != report.region().region_epoch().conf_ver()) {
-    return "the plan has another conf_ver than the region, so it is obsolete at once";
+    return Wrong(promise::kOtherChange, function +
+                                            " returns a plan with another conf_ver than that of "
+                                            "the region, so it is obsolete at once");
   }
   const metapb::Peer* removed = scheduler::FindPeerOn(report, plan.remove.store_id());
   if (plan.remove.id() != (removed == nullptr ? 0 : removed->id())) {
-    return Concat("the region has no peer ", plan.remove.id(), " there");
+    return Wrong(promise::kOperator, function, " plans to remove peer ", plan.remove.id(),
+                 ", but the region has no such peer on store ", plan.remove.store_id());
   }
-  return "";
+  return std::nullopt;
 }
 
 std::string Describe(const PlannedChange& change) {

@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "graders/task/finding.h"
 #include "stage3-multiraft/scheduler/store_table.h"
 
 namespace tinykv::grading {
@@ -92,8 +93,9 @@ scheduler::RegionReport ReportOf(const PlacementScene& scene);
 scheduler::StoreTable TableOf(const PlacementScene& scene);
 
 PlannedChange ChangeOf(const std::optional<scheduler::Operator>& plan, const PlacementScene& scene);
-// Returns what is wrong with the details of a plan, or "".
-std::string FlawOf(const scheduler::Operator& plan, const PlacementScene& scene);
+// Returns what is wrong with the details of a plan that `function` has returned, if anything.
+Result FlawOf(const std::string& function, const scheduler::Operator& plan,
+              const PlacementScene& scene);
 // Returns a text such as "add a peer on store 4 and remove the one on store 1".
 std::string Describe(const PlannedChange& change);
 

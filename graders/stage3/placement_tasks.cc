@@ -8,6 +8,7 @@
 #include "common/base/check.h"
 #include "common/base/strings.h"
 #include "graders/stage3/placement_checks.h"
+#include "graders/stage3/scheduler_promises.h"
 #include "graders/stage3/scheduler_tasks.h"
 #include "graders/task/fields.h"
 #include "graders/task/property.h"
@@ -54,8 +55,8 @@ Result CheckCost(const FakeCluster& cluster, const std::map<StoreId, FakeCluster
   }
   const uint64_t moved = cluster.cost().moved_bytes;
   if (moved <= needed + needed / 2) return std::nullopt;
-  return Wrong(Concat("the scheduler has moved ", moved >> 20, " MiB, although ", needed >> 20,
-                      " MiB would have been enough for the same result"));
+  return Wrong(promise::kMovesEnd, "the scheduler has moved ", moved >> 20, " MiB, although ",
+               needed >> 20, " MiB would have been enough for the same result");
 }
 
 Result RunMoves(const MovesPlan& plan) {

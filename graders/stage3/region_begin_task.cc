@@ -8,6 +8,7 @@
 
 #include "common/base/proto_text.h"
 #include "common/base/strings.h"
+#include "graders/stage3/region_promises.h"
 #include "graders/stage3/region_tasks.h"
 #include "graders/task/fields.h"
 #include "graders/task/property.h"
@@ -56,18 +57,22 @@ struct Scene {
 };
 
 const std::vector<raft::MessageBody>& Messages() {
-  static const std::vector<raft::MessageBody> messages = {
-      raft::Append{},         raft::Heartbeat{},
-      raft::RequestVote{},    raft::PreVote{},
-      raft::Snapshot{},       raft::Sleep{},
-      raft::Vote{},           raft::AppendAck{},
-      raft::TimeoutNow{},     raft::HeartbeatResponse{},
-      raft::AppendRefusal{},  raft::PreVoteResponse{},
-      raft::TransferLeader{}, raft::AskTerm{},
-      raft::TellTerm{},       raft::UnknownMessage{.type = 99}};
+  static const std::vector<raft::MessageBody> messages = {raft::Append{},
+                                                          raft::Heartbeat{},
+                                                          raft::RequestVote{},
+                                                          raft::PreVote{},
+                                                          raft::Snapshot{},
+                                                          raft::Vote{},
+                                                          raft::AppendAck{},
+                                                          raft::TimeoutNow{},
+                                                          raft::HeartbeatResponse{},
+                                                          raft::AppendRefusal{},
+                                                          raft::PreVoteResponse{},
+                                                          raft::TransferLeader{},
+                                                          raft::UnknownMessage{.type = 99}};
   return messages;
 }
-constexpr uint64_t kCreating = 6;  // the number of messages that only leaders and candidates send
+constexpr uint64_t kCreating = 5;  // the number of messages that only leaders and candidates send
 
 uint64_t ConfVerAfter(const Program& program, size_t count) {
   return program.origin + 1 + count * program.stride;
@@ -225,27 +230,30 @@ const char* NameOf(Reaction reaction) {
 }
 
 struct Answer {
+  Promise promise = {};
   Reaction reaction = Reaction::kDrop;
   std::string why = {};
 };
 
 Answer RightAnswer(const Program& program, const Scene& scene) {
   if (scene.receiver <= scene.removed) {
-    return {Reaction::kDrop, Concat("peer ", scene.receiver,
-                                    " was removed from this store, and must not come back")};
+    return {
+        promise::kNeverBack, Reaction::kDrop,
+        Concat("peer ", scene.receiver, " was removed from this store, and must not come back")};
   }
   if (program.type >= kCreating) {
-    return {Reaction::kDrop, "neither a leader nor a candidate has sent it"};
+    return {promise::kOnlyMembers, Reaction::kDrop, "neither a leader nor a candidate has sent it"};
   }
   const std::string keys = KeysIn(RegionWith(kRegion, program.region));
   for (const metapb::Region& other : OthersOf(program)) {
     if (KeysIn(other).find_first_of(keys) == std::string::npos) continue;
-    return {Reaction::kKeep,
+    return {promise::kOverlap, Reaction::kKeep,
             Concat("region ", other.id(), " of this store still has some of the keys")};
   }
-  return {Reaction::kBegin, Concat("peer ", scene.receiver,
-                                   " is new, and no other region of this "
-                                   "store has its keys")};
+  return {promise::kLaterPeer, Reaction::kBegin,
+          Concat("peer ", scene.receiver,
+                 " is new, and no other region of this "
+                 "store has its keys")};
 }
 
 Result Run(const Program& program) {
@@ -275,9 +283,10 @@ Result Run(const Program& program) {
   const std::string sentence =
       Concat("JudgeStranger() returns ", NameOf(reaction), ", but must return ",
              NameOf(right.reaction), ": ", right.why);
-  // A heartbeat follows these messages of a leader, so a store loses only time if it drops them.
-  const bool is_rare = raft::Is<raft::Snapshot>(message) || raft::Is<raft::Sleep>(message);
-  return is_rare && reaction == Reaction::kDrop ? Remark(sentence) : Wrong(sentence);
+  // A heartbeat follows a snapshot, so a store loses only time if it drops one.
+  const bool is_rare = raft::Is<raft::Snapshot>(message);
+  return is_rare && reaction == Reaction::kDrop ? Remark(right.promise, sentence)
+                                                : Wrong(right.promise, sentence);
 }
 
 Result RunSeed(uint64_t seed) { return CheckProgram<Program>(seed, AnyProgram(), Run); }

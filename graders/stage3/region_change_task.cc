@@ -8,6 +8,7 @@
 #include "common/base/strings.h"
 #include "graders/cluster/region_watch.h"
 #include "graders/stage3/region_draws.h"
+#include "graders/stage3/region_promises.h"
 #include "graders/stage3/region_tasks.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage3-multiraft/raftstore/change_peer.h"
@@ -61,61 +62,64 @@ Result CheckVerdict(const absl::Status& status, const std::string& invalid,
   const std::string& why = invalid.empty() ? harmful : invalid;
   if (why.empty()) {
     if (status.ok()) return std::nullopt;
-    return Wrong(Concat("CheckChange() refuses a possible change: ", MessageOf(status)));
+    return Wrong(promise::kCheckChange,
+                 "CheckChange() refuses a possible change: ", MessageOf(status));
   }
   CountWork("refused changes");
   // If there are reasons of both kinds, both codes are right.
   if (!invalid.empty() && absl::IsInvalidArgument(status)) return std::nullopt;
   if (!harmful.empty() && absl::IsFailedPrecondition(status)) return std::nullopt;
-  return Wrong(Concat("CheckChange() must return ",
-                      invalid.empty() ? "kFailedPrecondition" : "kInvalidArgument", ", because ",
-                      why, ", but it returns ", status.ToString()));
+  return Wrong(invalid.empty() ? promise::kHarmful : promise::kSenseless,
+               "CheckChange() must return ",
+               invalid.empty() ? "kFailedPrecondition" : "kInvalidArgument", ", because ", why,
+               ", but it returns ", status.ToString());
 }
 
 Result CheckObsolete(const Change& change, const metapb::Region& before) {
   metapb::Region region = before;
   const absl::Status status = raftstore::ApplyChange(change, region);
   if (!absl::IsInvalidArgument(status)) {
-    return Wrong(Concat("ApplyChange() returns ", status.ToString(),
-                        ", but must return kInvalidArgument, because peer ", change.peer().id(),
-                        Adds(change) ? " already is a member" : " is no member"));
+    return Wrong(promise::kObsolete, "ApplyChange() returns ", status.ToString(),
+                 ", but must return kInvalidArgument, because peer ", change.peer().id(),
+                 Adds(change) ? " already is a member" : " is no member");
   }
   if (region.SerializeAsString() == before.SerializeAsString()) return std::nullopt;
-  return Wrong(
-      Concat("ApplyChange() refuses the change, so the region must stay the same, but it "
-             "is now ",
-             ToString(region)));
+  return Wrong(promise::kObsolete,
+               "ApplyChange() refuses the change, so the region must stay the same, but it "
+               "is now ",
+               ToString(region));
 }
 
-// Returns which rule the changed region breaks, or "".
-std::string BrokenRule(const metapb::Region& before, const Change& change,
-                       const metapb::Region& region) {
+// Returns which rule the changed region breaks, if any.
+Result BrokenRule(const metapb::Region& before, const Change& change,
+                  const metapb::Region& region) {
   auto peers = PeersByStore(before);
   if (peers.erase(change.peer().store_id()) == 0) {
     peers[change.peer().store_id()] = change.peer().id();
   }
   if (PeersByStore(region) != peers || region.peers_size() != std::ssize(peers)) {
-    return "it must differ in exactly the peer of the command";
+    return Wrong(promise::kChanges, "it must differ in exactly the peer of the command");
   }
   if (region.region_epoch().conf_ver() - before.region_epoch().conf_ver() != 1) {
-    return "conf_ver must grow by one with each change";
+    return Wrong(promise::kConfVer, "conf_ver must grow by one with each change");
   }
   metapb::Region rest = region;
   *rest.mutable_peers() = before.peers();
   rest.mutable_region_epoch()->set_conf_ver(before.region_epoch().conf_ver());
   const bool is_same = rest.SerializeAsString() == before.SerializeAsString();
-  return is_same ? "" : "its id, its keys and its version must stay the same";
+  return is_same ? Result()
+                 : Wrong(promise::kChanges, "its id, its keys and its version must stay the same");
 }
 
 Result CheckApply(const Change& change, metapb::Region& region) {
   const metapb::Region before = region;
   if (const absl::Status status = raftstore::ApplyChange(change, region); !status.ok()) {
-    return Wrong(Concat("ApplyChange() refuses a possible change: ", MessageOf(status)));
+    return Wrong(promise::kChanges, "ApplyChange() refuses a possible change: ", MessageOf(status));
   }
   CountWork("changes of members");
-  const std::string rule = BrokenRule(before, change, region);
-  if (rule.empty()) return std::nullopt;
-  return Wrong(Concat("ApplyChange() leaves ", ToString(region), ", but ", rule));
+  Result found = BrokenRule(before, change, region);
+  if (found) found->sentence.insert(0, Concat("ApplyChange() leaves ", ToString(region), ", but "));
+  return found;
 }
 
 Result Run(const DrawnProgram& program, std::vector<std::string>& done) {

@@ -12,6 +12,7 @@
 #include "graders/sim/sim_clock.h"
 #include "graders/stage3/region_cases.h"
 #include "graders/stage3/region_draws.h"
+#include "graders/stage3/region_promises.h"
 #include "graders/task/weighted.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/compact_log.h"
@@ -40,21 +41,23 @@ Result CheckHandlers(const raftstore::AdminHandlers& handlers) {
     const auto found = handlers.find(type);
     const bool acts = type == raft_cmdpb::TransferLeader;
     const std::string name = raft_cmdpb::AdminCmdType_Name(type);
-    if (found == handlers.end()) return Wrong("RegionExtensions() has no handler for " + name);
+    if (found == handlers.end())
+      return Wrong(promise::kCommands, "RegionExtensions() has no handler for " + name);
     const AdminHandler& handler = found->second;
     if (!handler.propose || static_cast<bool>(handler.act) != acts || (!acts && !handler.apply)) {
-      return Wrong(Concat("the handler of ", name, " must have `propose`, and ",
-                          acts ? "`act`" : "`apply` but no `act`"));
+      return Wrong(promise::kCommands, "the handler of ", name, " must have `propose`, and ",
+                   acts ? "`act`" : "`apply` but no `act`");
     }
   }
   if (handlers.at(raft_cmdpb::Split).moves_boundaries) return std::nullopt;
-  return Wrong("the handler of Split must set `moves_boundaries`, or a leader keeps its lease");
+  return Wrong(promise::kMovesBoundaries,
+               "the handler of Split must set `moves_boundaries`, or a leader keeps its lease");
 }
 
 // Lets a leader with the features change its members twice at once, and then hand over.
 Result CheckFeatures(const raftstore::Extensions& extensions) {
   if (!extensions.features || !extensions.policy) {
-    return Wrong("RegionExtensions() must set `features` and `policy`");
+    return Wrong(promise::kExtensions, "RegionExtensions() must set `features` and `policy`");
   }
   sim::SimClock clock;
   raft::RaftNode node({.id = 1}, raft::Bootstrapped({1, 2}), clock);
@@ -76,13 +79,15 @@ Result CheckFeatures(const raftstore::Extensions& extensions) {
     return node.Propose(raft::EntryType::kConfChange, {raft::Payload("x")});
   };
   if (change().ok() && change().ok()) {
-    return Wrong("with the features of RegionExtensions(), a leader accepts two changes at once");
+    return Wrong(promise::kExtensions,
+                 "with the features of RegionExtensions(), a leader accepts two changes at once");
   }
   answer(raft::HeartbeatResponse{});
   answer(raft::AppendAck{.match = node.core().log().last_index()});
   answer(raft::TransferLeader{});
   if (is_handed_over) return std::nullopt;
-  return Wrong("with the features of RegionExtensions(), a leader ignores TransferLeader");
+  return Wrong(promise::kExtensions,
+               "with the features of RegionExtensions(), a leader ignores TransferLeader");
 }
 
 DrawnCommand DrawCommand(Random& random, RegionDraws& draws, const metapb::Region& region,
@@ -170,17 +175,18 @@ Result Run(const DrawnProgram& program, std::vector<std::string>& done) {
         OutcomeOf(extensions.handlers.at(request.cmd_type()), request, core, region);
     const std::string name = "the handler of " + raft_cmdpb::AdminCmdType_Name(request.cmd_type());
     if (found.proposed.ok() != right.proposed.ok()) {
-      return Wrong(Concat(name, " returns ", found.proposed.ToString(),
-                          " before the proposal, but the check of the command returns ",
-                          right.proposed.ToString()));
+      return Wrong(promise::kCommands, name, " returns ", found.proposed.ToString(),
+                   " before the proposal, but the check of the command returns ",
+                   right.proposed.ToString());
     }
     // No leader proposes these changes, so their results are open.
     const bool is_senseless = !command.flaw.empty() && !command.is_obsolete;
     if (request.has_change_peer() && (is_senseless || right.region.region.peers().empty()))
       continue;
     if (Describe(found, true) != Describe(right, true)) {
-      return Wrong(Concat(name, " applies the command with this result: ", Describe(found, false),
-                          "; but it must be: ", Describe(right, false)));
+      return Wrong(promise::kCommands, name,
+                   " applies the command with this result: ", Describe(found, false),
+                   "; but it must be: ", Describe(right, false));
     }
     CountWork("commands");
     region = right.region;

@@ -15,6 +15,7 @@
 #include "graders/stage3/life_story.h"
 #include "graders/stage3/life_watch.h"
 #include "graders/stage3/region_cases.h"
+#include "graders/stage3/region_promises.h"
 #include "graders/task/step_parts.h"
 #include "graders/task/values.h"
 #include "stage2-raftkv/raft/wire.h"
@@ -120,7 +121,7 @@ class Session {
   // did not test.
   Result Excuse(Result found) const {
     const bool is_excused = found && found->verdict != Verdict::kNotStarted && is_rare_;
-    return is_excused ? Remark(found->sentence) : found;
+    return is_excused ? Remark(found->promise, found->sentence) : found;
   }
 
  private:
@@ -269,8 +270,8 @@ class Session {
   Result Install(const RegionMoment& moment) {
     lsm::WriteBatch batch;
     history_.Put(moment, batch);
-    if (lone_.engines().kv.Write({.sync = true}, batch).ok()) return std::nullopt;
-    return Wrong("the kv engine refuses a write");
+    const absl::Status status = lone_.engines().kv.Write({.sync = true}, batch);
+    return status.ok() ? Result() : FailedCall("the kv engine refuses a write", status);
   }
 
   void BreakDisk(Random& random) {
@@ -288,7 +289,7 @@ class Session {
   // ---- the store ----
 
   Result Open(bool has_region) {
-    if (!lone_.OpenEngines().ok()) return Wrong("the engines do not open");
+    if (auto status = lone_.OpenEngines(); !status.ok()) return FailedCall("Open() fails", status);
     if (has_region) {
       const RegionMoment& first = history_.regions.begin()->second.moments[0];
       done_.push_back(Concat("at first, the store has region ", first.region.id()));
@@ -315,7 +316,7 @@ class Session {
       return reaction;
     };
     if (const absl::Status status = lone_.Start(std::move(extensions)); !status.ok()) {
-      return Wrong(Concat("the store does not start: ", MessageOf(status)));
+      return FailedCall("the store does not start", status);
     }
     is_at_rest_ = may_stop_ = false;
     for (const auto& [id, peer] : lone_.store().peers())
@@ -329,7 +330,7 @@ class Session {
     ++restarts_;
     CountWork("restarts of one store");
     watch_.OnRestart();
-    if (!lone_.OpenEngines().ok()) return Wrong("the engines do not open");
+    if (auto status = lone_.OpenEngines(); !status.ok()) return FailedCall("Open() fails", status);
     return Start();
   }
 
@@ -339,11 +340,12 @@ class Session {
       const bool has_run = lone_.RunStore() || (with_applier && lone_.RunApplier());
       const absl::Status status = lone_.store().status();
       if (lone_.disk().halted() || (may_stop_ && !status.ok())) return Restart();
-      if (!status.ok()) return Wrong(Concat("the store has stopped: ", MessageOf(status)));
+      if (!status.ok()) return FailedCall("the store has stopped", status);
       if (policy_finding_ || !has_run) return policy_finding_;
       if (Result found = watch_.CheckPeers()) return found;
     }
-    return Stuck(Concat("the store is still busy after ", kTurnsMax, " turns without a message"));
+    return Stuck(promise::kComesToRest, "the store is still busy after ", kTurnsMax,
+                 " turns without a message");
   }
 
   Result Tick() {
@@ -391,8 +393,8 @@ class Session {
     const size_t held = std::ranges::count_if(
         lone_.store().peers(), [](const auto& entry) { return entry.second->HasRegion(); });
     if (map_size_.value_or(held) == held) return std::nullopt;
-    return Wrong(
-        Concat("the store has ", Counted(held, "region"), ", but its map has ", *map_size_));
+    return Wrong(promise::kLeavesNothing, "the store has ", Counted(held, "region"),
+                 ", but its map has ", *map_size_);
   }
 
   // Delivers a message to a store that is at rest. `ends` says whether it proves a removal.
@@ -408,16 +410,18 @@ class Session {
     const auto has_ended = [&]() -> Result {
       // The peer may have ended, or may now know as much as the sender.
       if (!watch_.OnMessage(message)) return std::nullopt;
-      return Stuck(
-          Concat("the last message proves the removal of ", name, ", but it does not end"));
+      return Stuck(promise::kEndsAtProof, "the last message proves the removal of ", name,
+                   ", but it does not end");
     };
     const auto has_arrived = [&]() -> Result {
       const Peer* peer = lone_.store().peer(region);
-      if (peer == nullptr) return Stuck("the last message must create " + name + ", but does not");
+      if (peer == nullptr)
+        return Stuck(promise::kPeerBegins,
+                     "the last message must create " + name + ", but does not");
       const bool has_term = message.message().msg_type() != eraftpb::MsgRequestPreVote;
       if (!has_term || peer->core().term() >= message.message().term()) return std::nullopt;
-      return Wrong(
-          Concat(name, " has not got the last message: it is in term ", peer->core().term()));
+      return Wrong(promise::kHandles, name, " has not got the last message: it is in term ",
+                   peer->core().term());
     };
     lone_.sent().clear();
     lone_.Deliver(message);
@@ -456,15 +460,17 @@ class Session {
         return std::nullopt;
       }
     }
-    return Stuck(Concat("the store has ", life.peer != 0 ? "a follower" : "a newer tombstone",
-                        ", but does not pass the last question on to a member, with the peer that "
-                        "asks and an epoch that it knows"));
+    return Stuck(promise::kQuestion, "the store has ",
+                 life.peer != 0 ? "a follower" : "a newer tombstone",
+                 ", but does not pass the last question on to a member, with the peer that "
+                 "asks and an epoch that it knows");
   }
 
   Result CheckNotPassedOn(const RaftMessage& question) {
     for (const RaftMessage& sent : lone_.sent()) {
       if (sent.region_id() != question.region_id() || !sent.has_asking_peer()) continue;
       return Remark(
+          promise::kQuestion,
           "the store passes the last question on, although its tombstone is not newer; so two "
           "stores could pass it to each other forever");
     }

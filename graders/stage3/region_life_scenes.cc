@@ -10,6 +10,7 @@
 #include "graders/cluster/region_watch.h"
 #include "graders/stage3/lone_store.h"
 #include "graders/stage3/region_cases.h"
+#include "graders/stage3/region_promises.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage3-multiraft/raftstore/region_extensions.h"
 
@@ -37,7 +38,7 @@ Result StartWith(LoneStore& lone, const ClusterHistory& history, const RegionMom
   history.Put(moment, batch);
   TKV_CHECK(lone.OpenEngines().ok() && lone.engines().kv.Write({.sync = true}, batch).ok());
   const absl::Status status = lone.Start(raftstore::RegionExtensions());
-  return status.ok() ? Result() : Wrong(Concat("the store does not start: ", MessageOf(status)));
+  return status.ok() ? Result() : FailedCall("the store does not start", status);
 }
 
 // The store gets the splits of a history as a follower, and commits them at once as the leader.
@@ -70,8 +71,8 @@ Result RunCampaign(const DrawnProgram& program, std::vector<std::string>& done) 
   for (size_t i = 1; i <= append.entries.size(); ++i) {
     const raftstore::Peer* peer = lone.store().peer(moments[i].split_off);
     if (peer != nullptr && peer->core().role() != raft::Role::kFollower) continue;
-    return Stuck(Concat("the store has led the split that creates region ", moments[i].split_off,
-                        ", but no peer of it campaigns before an election timeout"));
+    return Stuck(promise::kSplitBegins, "the store has led the split that creates region ",
+                 moments[i].split_off, ", but no peer of it campaigns before an election timeout");
   }
   CountWork("splits of a leader", append.entries.size());
   return std::nullopt;
@@ -98,7 +99,7 @@ Result RunWithoutPeer(const DrawnProgram& program, std::vector<std::string>& don
                     raft::Heartbeat{}));
   for (int tick = 0; tick < kWaitTicks; ++tick) Tick(lone);
   if (lone.store().peer(later.id()) != nullptr) return std::nullopt;
-  return Stuck("the last message must create a peer, but does not");
+  return Stuck(promise::kPeerBegins, "the last message must create a peer, but does not");
 }
 
 raftstore::Incoming StrangerFor(uint64_t region) {
@@ -150,9 +151,9 @@ Result Flood(uint64_t regions) {
     life.EndTurn().IgnoreError();
   }
   if (counter.use_count() > kMessages * 9 / 10) {
-    return Wrong(Concat("RegionLife gets ", kMessages, " messages for ", Counted(regions, "peer"),
-                        " that never begin, and still has ", counter.use_count() - 1,
-                        " of them, but their memory must be bounded"));
+    return Wrong(promise::kBoundedMemory, "RegionLife gets ", kMessages, " messages for ",
+                 Counted(regions, "peer"), " that never begin, and still has ",
+                 counter.use_count() - 1, " of them, but their memory must be bounded");
   }
   reaction = Reaction::kBegin;
   for (int tick = 0; tick < kTicksMax; ++tick) {
@@ -161,11 +162,12 @@ Result Flood(uint64_t regions) {
     life.Tick();
     const absl::Status status = life.EndTurn();
     if (!has_begun) continue;
-    return status.ok() ? Wrong("EndTurn() hides an error of start_empty()") : Result();
+    return status.ok() ? Wrong(promise::kErrorStops, "EndTurn() hides an error of start_empty()")
+                       : Result();
   }
-  return Stuck(
-      Concat("after many messages for peers that never begin, no other peer begins within ",
-             kTicksMax, " ticks, although the policy allows it"));
+  return Stuck(promise::kPeerBegins,
+               "after many messages for peers that never begin, no other peer begins within ",
+               kTicksMax, " ticks, although the policy allows it");
 }
 
 }  // namespace life_scenes

@@ -10,6 +10,7 @@
 #include "common/base/status.h"
 #include "common/base/strings.h"
 #include "graders/stage3/drawn_program.h"
+#include "graders/stage3/scheduler_promises.h"
 #include "graders/stage3/scheduler_tasks.h"
 #include "graders/task/step_parts.h"
 #include "graders/task/values.h"
@@ -189,8 +190,8 @@ class Session {
     const absl::Status status = CheckReport(state.report, tree_);
     if (newer == known_.end()) {
       if (!status.ok()) {
-        return Wrong(Concat("CheckReport() refuses the report of ", Describe(state),
-                            ", but the scheduler knows nothing newer: ", MessageOf(status)));
+        return Wrong(promise::kNewReport, "CheckReport() refuses the report of ", Describe(state),
+                     ", but the scheduler knows nothing newer: ", MessageOf(status));
       }
       CountWork("accepted reports");
       Learn(state);
@@ -198,9 +199,11 @@ class Session {
     }
     CountWork("refused reports");
     if (absl::IsFailedPrecondition(status)) return std::nullopt;
-    return Wrong(Concat("CheckReport() must refuse the report of ", Describe(state),
-                        " with kFailedPrecondition, because the scheduler already knows ",
-                        Describe(*newer), ", which is newer"));
+    const bool is_same = newer->report.region().id() == state.report.region().id();
+    return Wrong(is_same ? promise::kOldReport : promise::kOtherRegions,
+                 "CheckReport() must refuse the report of ", Describe(state),
+                 " with kFailedPrecondition, because the scheduler already knows ",
+                 Describe(*newer), ", which is newer");
   }
 
   // Reports a known region with one number that is smaller, and others that may be larger. For
@@ -219,9 +222,9 @@ class Session {
     state.report.set_term(changed(state.report.term(), 2));
     done_.push_back(Concat("the scheduler gets a report of ", Describe(state)));
     if (absl::IsFailedPrecondition(CheckReport(state.report, tree_))) return std::nullopt;
-    return Wrong(Concat("CheckReport() must refuse the report of ", Describe(state),
-                        " with kFailedPrecondition, because the scheduler already knows ",
-                        Describe(known), ", and no number may decrease"));
+    return Wrong(promise::kOldReport, "CheckReport() must refuse the report of ", Describe(state),
+                 " with kFailedPrecondition, because the scheduler already knows ", Describe(known),
+                 ", and no number may decrease");
   }
 
   Result ReportDamaged(RegionReport report, Random& random) {
@@ -240,7 +243,8 @@ class Session {
     if (damage == kNoLeader) report.clear_leader();
     if (damage == kNoPeers) report.mutable_region()->clear_peers();
     if (absl::IsInvalidArgument(CheckReport(report, tree_))) return std::nullopt;
-    return Wrong("CheckReport() must refuse this report with kInvalidArgument");
+    return Wrong(promise::kInvalidReport,
+                 "CheckReport() must refuse this report with kInvalidArgument");
   }
 
   // Asks another scheduler, which knows many small regions. Only one of them is newer than `state`.
@@ -270,9 +274,10 @@ class Session {
     const absl::Status status = CheckReport(state.report, tree);
     const bool is_old = state.begin <= newer && newer < state.end;
     if (is_old ? absl::IsFailedPrecondition(status) : status.ok()) return std::nullopt;
-    return Wrong(Concat("CheckReport() returns ", status.ToString(), ", but must return ",
-                        is_old ? "kFailedPrecondition: a newer region has one of the keys"
-                               : "OK: only older regions have these keys"));
+    return Wrong(is_old ? promise::kOtherRegions : promise::kNewReport, "CheckReport() returns ",
+                 status.ToString(), ", but must return ",
+                 is_old ? "kFailedPrecondition: a newer region has one of the keys"
+                        : "OK: only older regions have these keys");
   }
 
   // Returns whether two states are of the same region, or have a key in common.

@@ -5,6 +5,7 @@
 #include "common/base/strings.h"
 #include "graders/cluster/regions_world.h"
 #include "graders/stage3/region_cases.h"
+#include "graders/stage3/region_promises.h"
 #include "graders/stage3/region_tasks.h"
 #include "graders/task/property.h"
 
@@ -35,10 +36,10 @@ Result CheckRegionsChange() {
     most = std::max(most, world.changes());
   }
   if (most >= kChangesMin) return std::nullopt;
-  return Stuck(
-      Concat("without any fault, a region is asked for two splits and three changes of "
-             "its members, but it makes only ",
-             most, " of them"));
+  return Stuck(promise::kCommands,
+               "without any fault, a region is asked for two splits and three changes of "
+               "its members, but it makes only ",
+               most, " of them");
 }
 
 // Tests the classes one by one. Each task passes another `variant`, and so gets other programs.

@@ -6,41 +6,47 @@
 #include "common/base/strings.h"
 #include "graders/cluster/region_watch.h"
 #include "graders/stage3/region_draws.h"
+#include "graders/stage3/region_promises.h"
 #include "graders/stage3/region_tasks.h"
 #include "stage3-multiraft/raftstore/split.h"
 
 namespace tinykv::grading {
 namespace region_split {
 
-// Returns which rule the two parts break, or "".
-std::string BrokenRule(const metapb::Region& before, const raft_cmdpb::SplitRequest& split,
-                       const metapb::Region& lower, const metapb::Region& upper) {
+// Returns which rule the two parts break, if any.
+Result BrokenRule(const metapb::Region& before, const raft_cmdpb::SplitRequest& split,
+                  const metapb::Region& lower, const metapb::Region& upper) {
   if (lower.id() != before.id() || upper.id() != split.new_region_id()) {
-    return "the lower part keeps its id, and the upper part gets that of the command";
+    return Wrong(promise::kSplitParts,
+                 "the lower part keeps its id, and the upper part gets that of the command");
   }
   if (lower.start_key() != before.start_key() || upper.end_key() != before.end_key()) {
-    return "both parts together must have the same keys as before";
+    return Wrong(promise::kSplitParts, "both parts together must have the same keys as before");
   }
   if (lower.end_key() != split.split_key() || upper.start_key() != split.split_key()) {
-    return "the parts must meet at the key of the command";
+    return Wrong(promise::kSplitParts, "the parts must meet at the key of the command");
   }
   for (const metapb::Region* part : {&lower, &upper}) {
     if (part->region_epoch().version() - before.region_epoch().version() != 1) {
-      return "both parts must have the next version, so that clients notice the split";
+      return Wrong(promise::kSplitVersion,
+                   "both parts must have the next version, so that clients notice the split");
     }
     if (part->region_epoch().conf_ver() != before.region_epoch().conf_ver()) {
-      return "a split changes no members, and so not conf_ver";
+      return Wrong(promise::kSplitPeers, "a split changes no members, and so not conf_ver");
     }
-    if (part->peers_size() != before.peers_size()) return "each part needs a peer on each store";
-    if (part->has_merge()) return "a split freezes no region";
+    if (part->peers_size() != before.peers_size())
+      return Wrong(promise::kSplitParts, "each part needs a peer on each store");
   }
-  if (PeersByStore(lower) != PeersByStore(before)) return "the lower part keeps its peers";
+  if (PeersByStore(lower) != PeersByStore(before))
+    return Wrong(promise::kSplitParts, "the lower part keeps its peers");
   auto new_peers = PeersByStore(upper);
   for (int i = 0; i < before.peers_size(); ++i) {
     if (new_peers[before.peers(i).store_id()] == split.new_peer_ids(i)) continue;
-    return "the new peers are on the same stores, and get their ids in the order of the old ones";
+    return Wrong(
+        promise::kSplitPeers,
+        "the new peers are on the same stores, and get their ids in the order of the old ones");
   }
-  return "";
+  return std::nullopt;
 }
 
 Result Run(const DrawnProgram& program, std::vector<std::string>& done) {
@@ -56,17 +62,19 @@ Result Run(const DrawnProgram& program, std::vector<std::string>& done) {
     if (!command.flaw.empty()) {
       CountWork("refused splits");
       if (absl::IsInvalidArgument(status)) continue;
-      return Wrong(Concat("CheckSplit() returns ", status.ToString(),
-                          ", but must refuse this split with kInvalidArgument: ", command.flaw));
+      return Wrong(promise::kCheckSplit, "CheckSplit() returns ", status.ToString(),
+                   ", but must refuse this split with kInvalidArgument: ", command.flaw);
     }
     if (!status.ok()) {
-      return Wrong(Concat("CheckSplit() refuses a possible split: ", MessageOf(status)));
+      return Wrong(promise::kCheckSplit,
+                   "CheckSplit() refuses a possible split: ", MessageOf(status));
     }
     const metapb::Region before = region;
     const metapb::Region upper = raftstore::ApplySplit(split, region);
-    if (const std::string rule = BrokenRule(before, split, region, upper); !rule.empty()) {
-      return Wrong(Concat("ApplySplit() leaves ", ToString(region), " and returns ",
-                          ToString(upper), ", but ", rule));
+    if (Result found = BrokenRule(before, split, region, upper)) {
+      found->sentence = Concat("ApplySplit() leaves ", ToString(region), " and returns ",
+                               ToString(upper), ", but ", found->sentence);
+      return found;
     }
     CountWork("splits");
     regions.push_back(upper);

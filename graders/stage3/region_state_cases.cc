@@ -13,6 +13,7 @@
 #include "graders/cluster/region_watch.h"
 #include "graders/stage3/lone_store.h"
 #include "graders/stage3/region_cases.h"
+#include "graders/stage3/region_promises.h"
 #include "graders/task/step_parts.h"
 #include "graders/task/values.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
@@ -43,7 +44,8 @@ class Session {
     for (const uint64_t step : program.steps) {
       Random random(step);
       is_rare_ = false;
-      if (Result found = Do(random)) return is_rare_ ? Remark(found->sentence) : found;
+      if (Result found = Do(random))
+        return is_rare_ ? Remark(found->promise, found->sentence) : found;
     }
     return std::nullopt;
   }
@@ -83,7 +85,7 @@ class Session {
     bench_.Work();
     const bool has_failed = !error_.ok();
     if (has_failed && !fails_change && !fails_read) {
-      return Wrong(Concat("the applier fails: ", MessageOf(error_)));
+      return FailedCall("the applier fails", error_);
     }
     if (!has_failed) {
       if (Result found = CheckReport(id, ends, begun)) return found;
@@ -154,11 +156,13 @@ class Session {
       return text;
     };
     if (reports_.size() != 1 || reports_[0].ended != ends) {
-      return Wrong(Concat("the applier does not report its work for region ", id));
+      return Wrong(ends ? promise::kRegionEnds : promise::kRegionBegins,
+                   "the applier does not report its work for region ", id);
     }
     if (describe(reports_[0].begun) != describe(begun)) {
-      return Wrong(Concat("the applier reports as begun:", describe(reports_[0].begun),
-                          "; but it must report:", describe(begun)));
+      return Wrong(promise::kRegionBegins,
+                   "the applier reports as begun:", describe(reports_[0].begun),
+                   "; but it must report:", describe(begun));
     }
     for (const metapb::Region& region : begun) bench_.applier().Add(AppliedAt(region.id(), 0));
     bool is_known = false;
@@ -166,9 +170,9 @@ class Session {
     bench_.Work();
     CountWork("regions that were saved", ends ? 1 : begun.size());
     if (is_known != ends) return std::nullopt;
-    return Wrong(Concat(
-        "region ", id,
-        ends ? " has ended, but the applier still has it" : " is no longer known to the applier"));
+    return Wrong(
+        promise::kRegionEnds, "region ", id,
+        ends ? " has ended, but the applier still has it" : " is no longer known to the applier");
   }
 
   Result Compare(const Regions& regions) {
@@ -179,7 +183,8 @@ class Session {
       const std::string saved = ProtoText(bench_.ApplyState(id).value());
       const std::string right = ProtoText(AppliedAt(id, moment).state);
       if (saved == right) continue;
-      return Wrong(Concat("region ", id, " has the apply state {", saved, "}, not {", right, "}"));
+      return Wrong(promise::kRegionBegins, "region ", id, " has the apply state {", saved,
+                   "}, not {", right, "}");
     }
     std::map<uint64_t, metapb::Region> saved;
     const auto states = raftstore::ReadRegionStates(bench_.kv());
@@ -189,11 +194,12 @@ class Session {
     for (const auto& [id, right] : regions.tombstones) {
       const auto found = saved.extract(id);
       if (found && found.mapped().SerializeAsString() == right.SerializeAsString()) continue;
-      return Wrong(Concat("the kv engine must have the tombstone of ", ToString(right),
-                          ", but has ", found ? ToString(found.mapped()) : "none"));
+      return Wrong(promise::kRegionEnds, "the kv engine must have the tombstone of ",
+                   ToString(right), ", but has ", found ? ToString(found.mapped()) : "none");
     }
     if (saved.empty()) return std::nullopt;
-    return Wrong(Concat("region ", saved.begin()->first, " has a tombstone, but has not ended"));
+    return Wrong(promise::kRegionBegins, "region ", saved.begin()->first,
+                 " has a tombstone, but has not ended");
   }
 
   const RegionMoment& MomentOf(uint64_t id, size_t moment) const {

@@ -9,6 +9,7 @@
 
 #include "common/base/strings.h"
 #include "graders/stage3/placement_scene.h"
+#include "graders/stage3/scheduler_promises.h"
 #include "graders/stage3/scheduler_tasks.h"
 #include "graders/task/step_parts.h"
 #include "stage3-multiraft/scheduler/repair_region.h"
@@ -27,44 +28,49 @@ bool IsUseless(const PlacementScene& scene, StoreId id) {
   return scene.IsDead(id) || (scene.LacksData(id) && scene.At(id).is_busy);
 }
 
-// The next functions return why a plan is not safe, or "".
+// The next functions return why a plan is not safe, or nothing.
 
-std::string_view DangerOfAddition(const PlacementScene& scene, const PlannedChange& plan) {
-  if (!scene.Targets().contains(plan.add)) return "that store cannot take a peer";
+Result DangerOfAddition(const PlacementScene& scene, const PlannedChange& plan) {
+  if (!scene.Targets().contains(plan.add))
+    return Wrong(promise::kPlaces, "that store cannot take a peer");
   if (Any(scene.peers, [&](StoreId id) { return scene.IsDead(id); })) {
-    return "with a dead peer and an empty one, the region could not commit anything";
+    return Wrong(promise::kDeadPeer,
+                 "with a dead peer and an empty one, the region could not commit anything");
   }
-  if (plan.remove == 0) return scene.peers.size() < scene.replicas ? "" : "there are enough peers";
-  return scene.IsHealthy() ? "" : "a peer has no data or does not answer, so none may be moved";
+  if (plan.remove == 0 ? scene.peers.size() < scene.replicas : scene.IsHealthy()) return {};
+  return Wrong(promise::kAddition,
+               plan.remove == 0 ? "there are enough peers"
+                                : "a peer has no data or does not answer, so none may be moved");
 }
 
-std::string_view DangerOfRemoval(const PlacementScene& scene, const PlannedChange& plan) {
-  if (!scene.peers.contains(plan.remove) || plan.leader == plan.remove) {
-    return "there is no such peer, or it would lead";
-  }
+Result DangerOfRemoval(const PlacementScene& scene, const PlannedChange& plan) {
+  if (!scene.peers.contains(plan.remove)) return Wrong(promise::kOperator, "there is no such peer");
+  if (plan.leader == plan.remove) return Wrong(promise::kPlaces, "the removed peer would lead");
   const bool has_successor =
       plan.add != 0 || Any(scene.peers, [&](StoreId id) { return scene.CanLead(id); });
   if (plan.remove == scene.leader && plan.leader == 0 && has_successor) {
-    return "a leader cannot be removed before another peer leads";
+    return Wrong(promise::kPlaces, "a leader cannot be removed before another peer leads");
   }
+  const auto wrong = [](const char* why) { return Wrong(promise::kRemoval, why); };
   if (scene.Works(plan.remove) && !scene.IsHealthy())
-    return "this peer works, and another does not";
-  if (plan.add != 0 || scene.peers.size() > scene.replicas) return "";
-  if (!IsUseless(scene, plan.remove)) return "the region needs this peer, or may get it back";
-  return scene.Targets().empty() ? "no other store can take its place" : "";
+    return wrong("this peer works, and another does not");
+  if (plan.add != 0 || scene.peers.size() > scene.replicas) return {};
+  if (!IsUseless(scene, plan.remove))
+    return wrong("the region needs this peer, or may get it back");
+  return scene.Targets().empty() ? wrong("no other store can take its place") : Result();
 }
 
-std::string_view DangerOf(const PlacementScene& scene, const PlannedChange& plan) {
+Result DangerOf(const PlacementScene& scene, const PlannedChange& plan) {
   if (plan.leader != 0 && plan.leader != plan.add && plan.leader != scene.leader &&
       !scene.CanLead(plan.leader)) {
-    return "the next leader must have its data, and answer";
+    return Wrong(promise::kPlaces, "the next leader must have its data, and answer");
   }
-  const std::string_view danger = plan.add != 0 ? DangerOfAddition(scene, plan) : "";
-  return danger.empty() && plan.remove != 0 ? DangerOfRemoval(scene, plan) : danger;
+  const Result danger = plan.add != 0 ? DangerOfAddition(scene, plan) : Result();
+  return !danger && plan.remove != 0 ? DangerOfRemoval(scene, plan) : danger;
 }
 
-// Returns which move would take a peer out of a shared zone, or off a shared rack, or "".
-std::string MoveApart(const PlacementScene& scene) {
+// Returns which move would take a peer out of a shared zone, or off a shared rack, if any.
+Result MoveApart(const PlacementScene& scene) {
   const auto sharing = std::ranges::count_if(
       scene.peers, [&](StoreId id) { return scene.Closeness(id, id)[0] > 0; });
   for (const StoreId peer : scene.peers) {
@@ -77,12 +83,12 @@ std::string MoveApart(const PlacementScene& scene) {
           on_rack > 0 && sharing == in_zone + 1 && is_same_zone && there[1] == 0;
       if (!frees_zone && !frees_rack) continue;
       const char* const place = frees_zone ? "zone" : "rack";
-      return Concat("the peer on store ", peer, " shares its ", place,
-                    " with another peer, and could move to store ", target, ", whose ", place,
-                    " has no peer");
+      return Stuck(promise::kSpread, "the peer on store ", peer, " shares its ", place,
+                   " with another peer, and could move to store ", target, ", whose ", place,
+                   " has no peer");
     }
   }
-  return "";
+  return {};
 }
 
 // Returns the first store with a peer for which `holds` is true, or 0.
@@ -92,29 +98,32 @@ StoreId FirstPeer(const PlacementScene& scene, Predicate holds) {
   return found == scene.peers.end() ? 0 : *found;
 }
 
-// Returns what the region still lacks and which change is possible, or "".
-std::string NeedOf(const PlacementScene& scene) {
+// Returns what the region still lacks and which change is possible, or nothing.
+Result NeedOf(const PlacementScene& scene) {
   const StoreId idle =
       FirstPeer(scene, [&](StoreId id) { return scene.CanLead(id) && !scene.At(id).is_busy; });
   if (scene.At(scene.leader).is_busy && idle != 0) {
-    return Concat("the leader's store is busy, and store ", idle, " could take over");
+    return Stuck(promise::kNotBusy, "the leader's store is busy, and store ", idle,
+                 " could take over");
   }
   const std::string count = Concat("the region has ", Counted(scene.peers.size(), "peer"),
                                    " instead of ", scene.replicas);
-  if (scene.peers.size() > scene.replicas) return count;
-  if (scene.Targets().empty()) return "";
+  if (scene.peers.size() > scene.replicas) return Stuck(promise::kReplicas, count);
+  if (scene.Targets().empty()) return {};
   const std::string target = Concat(", and store ", *scene.Targets().begin(), " could take a peer");
-  if (scene.peers.size() < scene.replicas) return count + target;
+  if (scene.peers.size() < scene.replicas) return Stuck(promise::kReplicas, count + target);
   const auto failing =
       std::ranges::count_if(scene.peers, [&](StoreId id) { return !scene.Works(id); });
   const StoreId useless = FirstPeer(
       scene, [&](StoreId id) { return failing == 1 ? IsUseless(scene, id) : scene.IsDead(id); });
-  if (useless != 0) return Concat("the peer on store ", useless, " is useless", target);
-  if (failing > 0) return "";
+  if (useless != 0)
+    return Stuck(promise::kReplicas, "the peer on store ", useless, " is useless", target);
+  if (failing > 0) return {};
   const StoreId leaving =
       FirstPeer(scene, [&](StoreId id) { return scene.At(id).state != metapb::Up; });
   if (leaving != 0)
-    return Concat("a peer is on store ", leaving, ", which leaves the cluster", target);
+    return Stuck(promise::kSpread, "a peer is on store ", leaving, ", which leaves the cluster",
+                 target);
   return MoveApart(scene);
 }
 
@@ -130,44 +139,42 @@ bool IsPerfect(const PlacementScene& scene) {
     });
   };
   return scene.IsHealthy() && AllStay(scene) && scene.peers.size() == scene.replicas &&
-         NeedOf(scene).empty() && !Any(scene.peers, could_be_farther);
+         !NeedOf(scene) && !Any(scene.peers, could_be_farther);
 }
 
 Result Check(const PlacementScene& begin) {
   PlacementScene scene = begin;
   std::vector<std::string> executed;
   std::set<StoreId> copied;
-  const auto found = [&](Finding finding) {
-    finding.events = executed;
+  const auto found = [&](Result finding, const std::string& before = "") {
+    if (!finding) return finding;
+    finding->sentence.insert(0, before);
+    finding->events = executed;
     return finding;
   };
   while (executed.size() < kPlansMax) {
     const auto returned = RepairRegion(ReportOf(scene), scene.replicas, TableOf(scene));
+    if (!returned) return found(NeedOf(scene), "RepairRegion() does nothing, but ");
     const PlannedChange plan = ChangeOf(returned, scene);
-    if (returned && plan == PlannedChange{}) {
-      return found(Wrong("RepairRegion() returns a plan that changes nothing, or names store 0"));
+    if (plan == PlannedChange{}) {
+      return found(Wrong(promise::kOperator,
+                         "RepairRegion() returns a plan that changes nothing, or names store 0"));
     }
-    // A leader that cannot hand over stays, and so does everything else.
-    const bool is_void = plan.remove == scene.leader && plan.leader == 0;
-    std::string danger(plan == PlannedChange{} ? "" : DangerOf(scene, plan));
-    if (returned && danger.empty()) danger = FlawOf(*returned, scene);
-    if (plan != PlannedChange{} && IsPerfect(scene)) danger = "there is nothing to improve";
+    Result danger = DangerOf(scene, plan);
+    if (IsPerfect(scene)) danger = Wrong(promise::kNoPlan, "there is nothing to improve");
     if (copied.contains(plan.remove) && begin.IsHealthy() && AllStay(begin)) {
-      danger = "an earlier plan has copied the region there";
+      danger = Wrong(promise::kNoReturn, "an earlier plan has copied the region there");
     }
-    if (!danger.empty()) {
-      return found(Wrong(Concat("RepairRegion() plans to ", Describe(plan), ", but ", danger)));
-    }
-    if (plan == PlannedChange{} || is_void) {
-      if (is_void || NeedOf(scene).empty()) return std::nullopt;
-      return found(Stuck(Concat("RepairRegion() does nothing, but ", NeedOf(scene))));
-    }
+    if (danger) return found(danger, Concat("RepairRegion() plans to ", Describe(plan), ", but "));
+    if (Result flaw = FlawOf("RepairRegion()", *returned, scene)) return found(flaw);
+    // A leader that cannot hand over stays, and so does everything else.
+    if (plan.remove == scene.leader && plan.leader == 0) return std::nullopt;
     CountWork("executed plans");
     executed.push_back(Describe(plan));
     if (plan.add != 0) copied.insert(plan.add);
     scene.Execute(plan);
   }
-  return found(Stuck("the plans of RepairRegion() do not end"));
+  return found(Stuck(promise::kPlansEnd, "the plans of RepairRegion() do not end"));
 }
 
 Result RunSeed(uint64_t seed) {

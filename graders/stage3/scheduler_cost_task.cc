@@ -74,7 +74,7 @@ Result Measure(FakeCluster& cluster, uint64_t seed, CostSheet& sheet) {
   const bool comes_back = seed % 4 == 0;
   if (seed % 3 == 0) {
     const absl::Status drained = cluster.SetState(old_stores[1], metapb::Offline);
-    if (!drained.ok()) return Wrong(drained.ToString());
+    if (!drained.ok()) return FailedCall("a store cannot leave", drained);
   }
   const Usages before = cluster.MeasureStores();
   const uint64_t total = ShareOf(cluster, before).total_bytes;

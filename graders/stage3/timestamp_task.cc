@@ -9,6 +9,7 @@
 #include "common/base/status.h"
 #include "common/base/strings.h"
 #include "graders/stage3/drawn_program.h"
+#include "graders/stage3/scheduler_promises.h"
 #include "graders/stage3/scheduler_tasks.h"
 #include "graders/task/values.h"
 #include "stage3-multiraft/scheduler/timestamp_window.h"
@@ -93,7 +94,9 @@ class Session {
           Concat("NextBound() returns ", bound ? std::to_string(*bound) : "nothing",
                  ", but must return ", expected ? std::to_string(*expected) : "nothing",
                  ": the next timestamp belongs to ", latest, " ms");
-      if (Result found = is_close ? Remark(sentence) : Wrong(sentence)) return found;
+      if (Result found = is_close ? Remark(promise::kNextBound, sentence)
+                                  : Wrong(promise::kNextBound, sentence))
+        return found;
     }
     CountWork("bounds");
     if (!bound) return std::nullopt;
@@ -116,15 +119,15 @@ class Session {
       // If the window is used up, too, the contract allows either error.
       const bool is_used_up = std::max(now_ms_, physical_ + 1) >= bound_ms_;
       if (is_used_up && absl::IsUnavailable(taken.status())) return std::nullopt;
-      return Wrong(Concat("Take() must return kInvalidArgument: it gives out 1 to ", kLogicals,
-                          " timestamps"));
+      return Wrong(promise::kTakeErrors, "Take() must return kInvalidArgument: it gives out 1 to ",
+                   kLogicals, " timestamps");
     }
     const bool fits = logical_ + count < kLogicals;
     const int64_t physical = now_ms_ > physical_ ? now_ms_ : physical_ + (fits ? 0 : 1);
     if (!taken.ok()) {
       if (physical >= bound_ms_ && absl::IsUnavailable(taken.status())) return std::nullopt;
-      return Wrong(Concat("Take() fails although all timestamps before ", bound_ms_,
-                          " ms are reserved: ", MessageOf(taken.status())));
+      return Wrong(promise::kTakeErrors, "Take() fails although all timestamps before ", bound_ms_,
+                   " ms are reserved: ", MessageOf(taken.status()));
     }
     return Check(*taken, count, physical);
   }
@@ -134,26 +137,28 @@ class Session {
     const std::string returned =
         Concat("Take() returns ", highest.physical(), " ms, number ", highest.logical());
     if (first < 0 || highest.logical() >= kLogicals) {
-      return Wrong(Concat(returned, ", but each millisecond has only the numbers 0 to ",
-                          kLogicals - 1, ", and the caller gets ", count, " of them"));
+      return Wrong(promise::kConsecutive, returned,
+                   ", but each millisecond has only the numbers 0 to ", kLogicals - 1,
+                   ", and the caller gets ", count, " of them");
     }
     if (highest.physical() >= bound_ms_) {
-      return Wrong(Concat(returned, ", but only timestamps before ", bound_ms_,
-                          " ms are reserved: the next scheduler could return the same"));
+      return Wrong(promise::kTakeErrors, returned, ", but only timestamps before ", bound_ms_,
+                   " ms are reserved: the next scheduler could return the same");
     }
     if (highest.physical() < physical_ || (highest.physical() == physical_ && first <= logical_)) {
-      return Wrong(Concat(returned, ", and the caller gets all numbers from ", first,
-                          "; but timestamps before ", physical_, " ms, number ", logical_ + 1,
-                          ", may be in use already"));
+      return Wrong(promise::kHigher, returned, ", and the caller gets all numbers from ", first,
+                   "; but timestamps before ", physical_, " ms, number ", logical_ + 1,
+                   ", may be in use already");
     }
     if (highest.physical() != physical) {
-      return Wrong(Concat(returned, ", but these timestamps belong to ", physical,
-                          " ms: they follow the clock, or else the last timestamp"));
+      return Wrong(promise::kConsecutive, returned, ", but these timestamps belong to ", physical,
+                   " ms: they follow the clock, or else the last timestamp");
     }
     const int64_t next = physical == physical_ ? logical_ + 1 : 0;
     if (first != next) {
-      Result found = Remark(Concat(returned, ", but the first of these timestamps must be number ",
-                                   next, ", which follows the last one"));
+      Result found = Remark(promise::kConsecutive, returned,
+                            ", but the first of these timestamps must be number ", next,
+                            ", which follows the last one");
       if (found) return found;
     }
     CountWork("requests for timestamps");

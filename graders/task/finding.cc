@@ -57,6 +57,15 @@ void CountWork(std::string_view what, uint64_t count) {
 
 const std::map<std::string, uint64_t, std::less<>>& CountedWork() { return TheWork(); }
 
+std::string Cite(const Promise& promise) {
+  if (promise.quote.empty()) return "";
+  return Concat(promise.file, ", ", promise.place, ": \"", promise.quote, '"');
+}
+
+Finding FailedCall(std::string_view what, const absl::Status& error) {
+  return Wrong(Concat(what, ": ", MessageOf(error)));
+}
+
 Result Remark(std::string sentence) {
   if (RemarksAreFailures()) return Wrong(std::move(sentence));
   if (TheRemark().empty()) TheRemark() = std::move(sentence);

@@ -13,6 +13,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "common/base/strings.h"
 #include "graders/task/run_point.h"
 
 namespace tinykv::grading {
@@ -27,11 +28,25 @@ enum class Verdict {
 // Returns "not started", "wrong" …, as ./tinykv grade prints them.
 const char* NameOf(Verdict verdict);
 
+// Promise is a sentence of the book or of a contract, which a rule of a grader enforces. Define
+// each one as a constant: teaching/handout/quotes.py compares these with their sources.
+struct Promise {
+  std::string_view file = {};
+  std::string_view place = {};  // a heading, or the name that a comment describes
+  std::string_view quote = {};
+
+  bool operator==(const Promise&) const = default;
+};
+
+// Returns the quote after its place, or "" if there is no quote.
+std::string Cite(const Promise& promise);
+
 struct Finding {
   Verdict verdict = Verdict::kWrong;
   // This sentence tells the student what to look for: the request, its result, the expected result,
   // and the reason.
   std::string sentence = {};
+  Promise promise = {};
   // This text lists the steps in order, shrunk as far as the failure allows.
   std::string program = {};
   // These are the last events, oldest first.
@@ -62,6 +77,19 @@ inline Finding Stuck(std::string sentence) {
   return {.verdict = Verdict::kStuck, .sentence = std::move(sentence)};
 }
 
+// These report that `promise` is broken. The sentence is Concat(parts...).
+template <typename... Parts>
+Finding Wrong(const Promise& promise, const Parts&... parts) {
+  return {.verdict = Verdict::kWrong, .sentence = Concat(parts...), .promise = promise};
+}
+template <typename... Parts>
+Finding Stuck(const Promise& promise, const Parts&... parts) {
+  return {.verdict = Verdict::kStuck, .sentence = Concat(parts...), .promise = promise};
+}
+
+// Reports the error of a call that must work, because the task has caused no fault.
+Finding FailedCall(std::string_view what, const absl::Status& error);
+
 // Returns `finding`, whose mistake may have happened at any time of the run. The functions that ran
 // last are then no hint, so the report names none.
 inline Finding FoundLate(Finding finding) {
@@ -73,6 +101,12 @@ inline Finding FoundLate(Finding finding) {
 // state it. The report shows the first such sentence, and the result is nothing, so the run
 // continues. But if RemarksAreFailures(), as with the flag --strict, the result is Wrong(sentence).
 Result Remark(std::string sentence);
+template <typename... Parts>
+Result Remark(const Promise& promise, const Parts&... parts) {
+  Result finding = Remark(Concat(parts...));
+  if (finding) finding->promise = promise;
+  return finding;
+}
 const std::string& FirstRemark();
 bool& RemarksAreFailures();
 

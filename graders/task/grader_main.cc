@@ -138,6 +138,7 @@ int RunTask(const Task& task, const Flags& flags) {
                            {"seed", runs.seed},
                            {"failed_after", failed_after.count()},
                            {"sentence", finding->sentence},
+                           {"promise", Cite(finding->promise)},
                            {"program", finding->program},
                            {"events", finding->events},
                            {"point", {finding->point.run, finding->point.number}},

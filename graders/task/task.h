@@ -17,8 +17,8 @@
 //                                                    (seconds until the first failure) and draws
 //                                                    (whether --trace would write a page with that
 //                                                    run, see trace_request.h)
-// The event of a failure also has "point" (run_point.h), "shrinks" and "cut_short" (ShrinkLog in
-// property.h), and "trail", which is empty without --replay (replay.h).
+// The event of a failure also has "promise", "point" (run_point.h), "shrinks" and "cut_short"
+// (ShrinkLog in property.h), and "trail", which is empty without --replay (replay.h).
 // A run that reaches an open hole is reported only if no other seed fails. The event then has
 // "progress", such as "140 of 2000 seeds pass".
 // The event of a pass has "work" and "remark" (finding.h). With --key-fd, it also has "key"

@@ -23,6 +23,8 @@
 //      a store with a tombstone that is newer than the question passes the question on. Any other
 //      tombstone ends the question, or it could go in a circle.
 //   6. Messages for peers that never begin need only bounded memory.
+//   7. A peer ends soon after a message has proved its removal. Without new messages, the store
+//      comes to rest.
 //
 // Thread-safety: none. It belongs to the store's actor.
 #pragma once

@@ -244,7 +244,7 @@ class FilesTest(ScratchTest):
                 **{"sentence": "", "program": "", "shrunk": True, "events": [], "replay": None},
                 "functions": [],
                 **{"note": "", "draws": False, "trace": None, "progress": "", "same_as": None},
-                "remark": "",
+                **{"remark": "", "promise": ""},
             },
         )
         self.assertEqual(tasks[1]["events"], WRONG.events)

@@ -67,6 +67,7 @@ def json_of(task: TaskResult) -> dict[str, object]:
         "failed_after": task.failed_after,
         "peak_memory_mb": task.peak_memory_mb,
         "sentence": task.sentence,
+        "promise": task.promise,
         "program": task.program,
         "shrunk": task.shrunk,
         "events": list(task.events),

@@ -406,6 +406,7 @@ class Grader:
             verdict=judgement.verdict,
             points=result.max_points if passed else 0,
             sentence=relative(judgement.sentence, root),
+            promise=judgement.promise,
             seed=judgement.seed,
             seeds=judgement.seeds,
             program=relative(judgement.program, root),

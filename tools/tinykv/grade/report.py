@@ -175,6 +175,8 @@ def details(task: TaskResult) -> list[str]:
     lines = wrapped([task.title], "", width) + [""]
     if task.sentence:
         lines += wrapped(task.sentence.splitlines(), "", width) + [""]
+    if task.promise:
+        lines += wrapped([f"the promise, in {task.promise}"], "", width) + [""]
     if task.seed is not None:
         lines.append(f"seed {task.seed}")
     program = first(task.program.rstrip().splitlines(), PROGRAM_LINES_MAX)

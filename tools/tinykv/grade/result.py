@@ -47,6 +47,7 @@ class TaskResult:
     replay: str | None = None  # The command that repeats the failure.
     note: str = ""  # Further information from the task.
     remark: str = ""  # A broken promise that costs no points.
+    promise: str = ""  # The promise that the failure breaks, with its place.
     draws: bool = False  # Whether the replay command can draw the run with --trace.
     trace: str | None = None  # The page with the drawing.
     progress: str = ""  # A task that is not started says here what passes already.

@@ -77,6 +77,7 @@ class Judgement:
     progress: str = ""  # A task that is not started says here what passes already.
     exceeded: bool = False  # Whether one of the limits in limits.py has ended the task.
     example: Example | None = None
+    promise: str = ""  # The broken promise, with its place.
 
 
 @dataclass(frozen=True)
@@ -97,6 +98,7 @@ class Finished:
     remark: str
     work: dict[str, int]
     example: Example | None
+    promise: str
 
 
 @dataclass
@@ -197,6 +199,7 @@ def finished(event: dict) -> Finished:
         event.get("remark", ""),
         event.get("work", {}),
         example_of(event),
+        str(event.get("promise", "")),
     )
     good = (
         found.verdict in REPORTED
@@ -254,6 +257,7 @@ def verdict_of(ended: Ended, told: Told, seeds: range, limit_seconds: float) -> 
             draws=found.draws,
             progress=found.progress,
             example=found.example,
+            promise=found.promise,
         )
     if ended.excess and ended.status != 0:
         verdict = TOO_SLOW if ended.excess.is_time else CRASHED
