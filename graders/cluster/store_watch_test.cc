@@ -13,7 +13,7 @@
 namespace tinykv::grading {
 namespace {
 
-using Promise = StoreWatch::Promise;
+using Kind = StoreWatch::Promise;
 
 // Store 1 of three stands still. The tests send its messages and write its states.
 class StoreWatchTest : public testing::Test {
@@ -34,7 +34,7 @@ class StoreWatchTest : public testing::Test {
   raftstore::Engines engines() { return {process_->raft_engine(), process_->kv_engine()}; }
   std::string Sentence() const { return watch_.finding() ? watch_.finding()->sentence : ""; }
 
-  std::optional<Promise> Send(raft::Term term, const raft::MessageBody& body, raft::PeerId to = 2) {
+  std::optional<Kind> Send(raft::Term term, const raft::MessageBody& body, raft::PeerId to = 2) {
     raft_serverpb::RaftMessage sent;
     sent.set_region_id(1);
     *sent.mutable_message() =
@@ -79,13 +79,13 @@ TEST_F(StoreWatchTest, PreVotesAndHeartbeatsPromiseNothing) {
 
 TEST_F(StoreWatchTest, APromiseMustBeStoredBeforeItIsSent) {
   Store(7, raft::kNone, 5);
-  EXPECT_EQ(Send(7, raft::RequestVote{}), Promise::kVote);
+  EXPECT_EQ(Send(7, raft::RequestVote{}), Kind::kVote);
   EXPECT_TRUE(Contains(Sentence(), "its disk has term 7, vote 0"));
 }
 
 TEST_F(StoreWatchTest, ATermMustNotBeForgottenUnlessTheDiskIsLost) {
   Store(7, raft::kNone, 5);
-  EXPECT_EQ(Send(7, raft::HeartbeatResponse{}), Promise::kTerm);
+  EXPECT_EQ(Send(7, raft::HeartbeatResponse{}), Kind::kTerm);
   EXPECT_EQ(Send(7, raft::HeartbeatResponse{}), std::nullopt);
   watch_.OnDiskLost();
   EXPECT_EQ(Restart(6, raft::kNone, 5), "");
@@ -95,8 +95,8 @@ TEST_F(StoreWatchTest, ATermMustNotBeForgottenUnlessTheDiskIsLost) {
 
 TEST_F(StoreWatchTest, AVoteMustNotBeForgottenInItsTerm) {
   Store(7, 2, 5);
-  EXPECT_EQ(Send(7, raft::Vote{.is_granted = false}), Promise::kTerm);
-  EXPECT_EQ(Send(7, raft::Vote{.is_granted = true}), Promise::kVote);
+  EXPECT_EQ(Send(7, raft::Vote{.is_granted = false}), Kind::kTerm);
+  EXPECT_EQ(Send(7, raft::Vote{.is_granted = true}), Kind::kVote);
   EXPECT_EQ(Restart(7, 2, 5), "");
   EXPECT_EQ(Restart(8, 3, 5), "");
   EXPECT_TRUE(Contains(Restart(7, 3, 5), "has forgotten this vote"));
@@ -112,7 +112,7 @@ TEST_F(StoreWatchTest, APeerVotesOnceInATerm) {
 
 TEST_F(StoreWatchTest, AcknowledgedEntriesMustNotBeForgottenInTheirTerm) {
   Store(7, raft::kNone, 8);
-  EXPECT_EQ(Send(7, raft::AppendAck{.match = 8}), Promise::kAck);
+  EXPECT_EQ(Send(7, raft::AppendAck{.match = 8}), Kind::kAck);
   EXPECT_EQ(Send(7, raft::AppendAck{.match = 7}), std::nullopt);
   // The leader of a later term may have replaced the acknowledged entries.
   EXPECT_EQ(Restart(8, raft::kNone, 7), "");
