@@ -121,23 +121,32 @@ PairOutcome ResultOf(std::unique_ptr<PairStage> stage) {
 
 }  // namespace
 
-size_t Choices::Choose(size_t options) {
-  if (next_ == taken_.size()) taken_.emplace_back(0, options);
-  return taken_[next_++].first;
+bool Choices::Choose() {
+  if (next_ == taken_.size()) {
+    untried_.emplace_back(taken_).push_back(true);
+    taken_.push_back(false);
+  }
+  return taken_[next_++];
 }
 
 bool Choices::Advance() {
+  if (untried_.empty()) return false;
   next_ = 0;
-  while (!taken_.empty() && ++taken_.back().first == taken_.back().second) taken_.pop_back();
-  return !taken_.empty();
+  taken_ = std::move(untried_.front());
+  untried_.pop_front();
+  return true;
 }
 
 PairOutcome RunPair(const Content& content, const std::array<TxnRequest, 2>& requests,
                     Choices& choices) {
   auto stage = std::make_unique<PairStage>(content, requests);
+  size_t running = 0;
   while (stage->CanContinue(0) || stage->CanContinue(1)) {
-    const bool is_free = stage->CanContinue(0) && stage->CanContinue(1);
-    stage->Continue(is_free ? choices.Choose(2) : (stage->CanContinue(0) ? 0 : 1));
+    const size_t other = 1 - running;
+    if (!stage->CanContinue(running) || (stage->CanContinue(other) && choices.Choose())) {
+      running = other;
+    }
+    stage->Continue(running);
   }
   return ResultOf(std::move(stage));
 }
@@ -147,7 +156,7 @@ PairOutcome RunPairOnTwoStores(const Content& content, const std::array<TxnReque
   auto stage = std::make_unique<PairStage>(content, requests);
   bool has_moved = false;
   while (stage->CanContinue(0) || !has_moved) {
-    if (has_moved || (stage->CanContinue(0) && choices.Choose(2) == 0)) {
+    if (has_moved || (stage->CanContinue(0) && !choices.Choose())) {
       stage->Continue(0);
     } else {
       stage->ServeElsewhere(content, elsewhere);

@@ -1,5 +1,5 @@
-// PairRun runs two requests at the same time. A search decides which of them continues next, and so
-// tries all orders.
+// PairRun runs two requests at the same time. A search decides which of them continues next. It
+// begins with the orders that switch least often from one request to the other.
 //
 // A handler waits before each call of the storage takes effect, and again before it gets the
 // result. So the other request can do anything in between.
@@ -7,9 +7,9 @@
 
 #include <array>
 #include <cstddef>
+#include <deque>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -18,16 +18,17 @@
 
 namespace tinykv::grading {
 
-// Choices enumerates all sequences of decisions.
+// Choices enumerates all sequences of decisions. Those with fewer times "true" come first.
 class Choices {
  public:
-  // Returns a number below `options`.
-  size_t Choose(size_t options);
+  // Returns the next decision.
+  bool Choose();
   // Prepares the next sequence. Returns false if all were tried.
   bool Advance();
 
  private:
-  std::vector<std::pair<size_t, size_t>> taken_;  // each decision, with the number of its options
+  std::vector<bool> taken_;
+  std::deque<std::vector<bool>> untried_;  // the beginnings of further sequences
   size_t next_ = 0;
 };
 

@@ -17,6 +17,18 @@ namespace txn_pairs {
 
 using Pair = std::array<TxnRequest, 2>;
 
+// Each call of the storage multiplies the orders. So after kRunsMax runs, each further pair gets
+// only its first kOrdersMin orders.
+constexpr size_t kRunsMax = 400'000;
+constexpr size_t kOrdersMin = 50;
+
+constexpr Promise kAtomic{"docs/book/stage4/commits.md", "The invariant",
+                          "Between the moment when a command reads a key and the moment when its "
+                          "write is done, nothing else changes this key."};
+constexpr Promise kEnds{"docs/book/stage4/latches.md", "The invariant",
+                        "A command waits only for earlier commands that share a key with it. It "
+                        "runs when all of them have ended."};
+
 // Serial is the result of two requests that run one after the other. `numbers` are their places
 // among the outcomes of a state, and numbers[first] runs first.
 struct Serial {
@@ -82,14 +94,15 @@ std::optional<std::string> Compare(const PairOutcome& outcome,
 
 Result CheckOutcome(const PairOutcome& outcome, const std::array<Serial, 2>& orders) {
   const auto& [first, second] = outcome.answers;
-  if (!first || !second) return Stuck("two requests wait for each other forever");
+  if (!first || !second) return Stuck(kEnds, "two requests wait for each other forever");
   const std::optional<std::string> difference = Compare(outcome, orders);
   if (difference && difference->empty()) return std::nullopt;
   if (difference) {
-    return Wrong(
-        Concat("two requests ran at the same time; their answers are right, but ", *difference));
+    return Wrong(kAtomic, Concat("two requests ran at the same time; their answers are right, but ",
+                                 *difference));
   }
   return Wrong(
+      kAtomic,
       Concat("two requests ran at the same time, and got answers that are impossible if one "
              "runs after the other; the first one was answered with: ",
              AnswerText(*first), "; the second one with: ", AnswerText(*second)));
@@ -99,13 +112,14 @@ Result CheckOutcome(const PairOutcome& outcome, const std::array<Serial, 2>& ord
 // refused because the leader has changed.
 Result CheckOnTwoStores(const PairOutcome& outcome, const std::array<Serial, 2>& orders,
                         const Content& without_first) {
-  if (!outcome.answers[0]) return Stuck("the first request is never answered");
+  if (!outcome.answers[0]) return Stuck(kEnds, "the first request is never answered");
   const absl::StatusOr<Answer>& answer = *outcome.answers[0];
   const std::optional<std::string> difference =
       RegionErrorOf(answer.status()) ? RecordDifference(without_first, outcome.content)
                                      : Compare(outcome, orders);
   if (difference && difference->empty()) return std::nullopt;
   return Wrong(
+      kAtomic,
       Concat("between two steps of the first request, another store has led the region and "
              "has executed the second one; the first one was answered with: ",
              AnswerText(answer), difference ? Concat("; but ", *difference) : "",
@@ -114,12 +128,17 @@ Result CheckOnTwoStores(const PairOutcome& outcome, const std::array<Serial, 2>&
 
 class Search {
  public:
-  // Runs the pair in all orders, from one state.
+  // Runs the pair in all orders, or in the first ones, from one state.
   Result Check(const ReachedState& state, const Pair& pair, const std::array<Serial, 2>& orders) {
     if (*orders[0].content == state.content && *orders[1].content == state.content) return {};
     const auto run = [&](auto one_run, auto check) -> Result {
       Choices choices;
+      size_t tried = 0;
       do {
+        if (++tried > kOrdersMin && runs_ >= kRunsMax) {
+          ++incomplete_;
+          break;
+        }
         ++runs_;
         std::vector<std::string> events;
         Result finding = Guarded([&] {
@@ -141,6 +160,8 @@ class Search {
   }
 
   size_t runs() const { return runs_; }
+  // Returns for how many pairs some orders were left out.
+  size_t incomplete() const { return incomplete_; }
 
  private:
   static Finding Described(Finding finding, const ReachedState& state, const Pair& pair,
@@ -153,6 +174,7 @@ class Search {
   }
 
   size_t runs_ = 0;
+  size_t incomplete_ = 0;
 };
 
 // Returns the reads that run together with other requests.
@@ -199,7 +221,10 @@ Result CheckAll(bool has_all_requests, const std::vector<size_t>& numbers) {
   for (const size_t i : numbers) {
     if (Result finding = CheckScene(scenes.at(i), search)) return finding;
   }
-  NoteForReport(Concat(search.runs(), " runs of two requests"));
+  const std::string rest =
+      Concat("; some orders of ", search.incomplete(), " pairs were not tried");
+  NoteForReport(
+      Concat(search.runs(), " runs of two requests", search.incomplete() > 0 ? rest : ""));
   CountWork("runs of two requests", search.runs());
   return std::nullopt;
 }

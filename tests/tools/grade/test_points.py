@@ -160,6 +160,10 @@ class ManifestTest(ScratchTest):
             tasks = [task for task in manifest.tasks if task.part == part.id]
             self.assertEqual(sum(task.points for task in tasks), 100, f"points of part {part.id}")
 
+    def test_a_solution_that_is_twice_as_slow_needs_a_fifth_of_each_limit(self) -> None:
+        for task in points.load(here()).tasks:
+            self.assertGreaterEqual(task.limit_seconds, 10 * task.usual_seconds, task.id)
+
 
 class HolesTest(ScratchTest):
     def setUp(self) -> None:
