@@ -89,4 +89,10 @@ asio::awaitable<absl::StatusOr<kvrpcpb::BatchRollbackResponse>> HandleRollback(
 asio::awaitable<absl::StatusOr<kvrpcpb::CheckTxnStatusResponse>> HandleCheckStatus(
     const kvrpcpb::CheckTxnStatusRequest& request, const Command& command);
 
+// TxnHandlers::KvResolveLock(), in resolve_lock.cc, commits or rolls back all locks of the
+// transaction in the region, with the promises above. A region may have very many of them. So one
+// write changes a limited number of keys, at most 4,096, and other tasks of the executor can run
+// between two writes. Errors: kInvalidArgument from CheckCommit(), unless the request rolls the
+// locks back; those of the storage.
+
 }  // namespace tinykv::txn

@@ -120,10 +120,7 @@ class TxnHandlers final {
       const kvrpcpb::TxnHeartBeatRequest& request);
   asio::awaitable<absl::StatusOr<kvrpcpb::CheckTxnStatusResponse>> KvCheckTxnStatus(
       const kvrpcpb::CheckTxnStatusRequest& request);
-  // Commits or rolls back all locks of the transaction in the region, with the promises of
-  // commands.h. A region may have very many of them. So one write changes a limited number of keys,
-  // at most 4,096, and other tasks of the executor can run between two writes. Errors: those of
-  // CheckCommit(), unless the request rolls the locks back; those of the storage.
+  // Its contract is in commands.h.
   asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> KvResolveLock(
       const kvrpcpb::ResolveLockRequest& request);
   // Servers call this instead of KvResolveLock(). It refuses a commit timestamp in the future, and

@@ -44,6 +44,18 @@ TEST(Election, IsWonAgainstAFasterCandidateThatDoesNotKnowTheWinner) {
   }
 }
 
+// ---- Messages that only the store handles ----
+
+TEST(Step, LeavesTheMessagesOfTheStoreToItsCallerAfterTheRulesAboutTerms) {
+  for (const MessageBody& body : std::vector<MessageBody>{Sleep{}, AskTerm{}, TellTerm{}}) {
+    RaftCore core({.id = 1}, {.hard_state = {.term = 5}, .members = kThree});
+    EXPECT_TRUE(core.Step({.from = 2, .to = 1, .term = 4, .body = body}));
+    EXPECT_EQ(core.term(), 5U);
+    EXPECT_FALSE(core.Step({.from = 2, .to = 1, .term = 6, .body = body}));
+    EXPECT_EQ(core.term(), 6U);
+  }
+}
+
 // ---- Pre-vote ----
 
 TEST(PreVote, KeepsTheTermOfAnIsolatedMember) {
