@@ -179,6 +179,25 @@ TEST_F(ClientLocksTest, ALostLockAbortsTheCommitEvenIfALateRequestArrives) {
   EXPECT_EQ(Get("k"), "kept");
 }
 
+TEST_F(ClientLocksTest, RunRepeatsABodyThatFailsOnlyIfALostLockHasMixedTwoMoments) {
+  store_.loses_heartbeats = true;
+  for (const bool loses_lock : {true, false}) {
+    bodies_ = 0;
+    const auto body = [&](Transaction& txn) -> asio::awaitable<absl::Status> {
+      TKV_CO_RETURN_IF_ERROR((co_await txn.GetForUpdate("a")).status());
+      if (++bodies_ == 1) co_await SleepFor(executor_, seconds(loses_lock ? 8 : 1));
+      TKV_CO_RETURN_IF_ERROR((co_await txn.GetForUpdate("k")).status());
+      co_return absl::AbortedError("of the body");
+    };
+    const auto run = Start(database_.Run(body));
+    executor_.RunFor(milliseconds(100));
+    if (loses_lock) Put("a", "new");
+    Put("k", "new");
+    EXPECT_EQ(Await(run).status(), absl::AbortedError("of the body"));
+    EXPECT_EQ(bodies_, loses_lock ? 2 : 1);
+  }
+}
+
 TEST_F(ClientLocksTest, NothingIsRolledBackIfTheOutcomeIsUnknown) {
   auto txn = Begin({"k", "a"});
   txn->Put("a", "1");

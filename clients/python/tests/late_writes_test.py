@@ -5,7 +5,7 @@ from collections.abc import Callable
 import pytest
 from tinykv_client import Database, OutcomeUnknownError
 
-from .tools import Network, lose_request
+from .tools import Network, lose_answer, lose_request
 
 Send = Callable[[], bytes]
 
@@ -35,6 +35,21 @@ def test_it_is_refused_after_its_retry(db: Database, name: str) -> None:
     WRITES[name](db)
     db.raw.put("key", "kept")
     held[0]()
+    assert db.raw.get("key") == b"kept"
+
+
+@pytest.mark.parametrize("name", WRITES)
+def test_a_retry_has_no_second_effect(db: Database, address: str, name: str) -> None:
+    def overwrite_and_lose_answer(send: Send) -> None:
+        send()
+        with Database(address) as other:
+            assert other.raw.get("key") != b"kept"
+            other.raw.put("key", "kept")
+        lose_answer(lambda: b"")
+
+    db.raw.put("key", "kept")
+    Network(db).once(name, overwrite_and_lose_answer)
+    WRITES[name](db)
     assert db.raw.get("key") == b"kept"
 
 

@@ -68,6 +68,22 @@ def test_run_ends_after_its_timeout_and_leaves_foreign_conflicts_alone(db, conne
     assert len(calls) == 1
 
 
+def test_run_repeats_a_function_that_fails_because_it_has_lost_a_lock(db, connect):
+    def overwrite(txn):
+        txn.get_for_update("a")
+        write_both(txn)
+
+    def compare(txn):
+        first = txn.get_for_update("a")
+        if first is None:
+            rival(db.run, overwrite)
+        assert txn.get_for_update("z") == first
+
+    silent = connect(lock_ttl=0.1)
+    Network(silent).rules["KvTxnHeartBeat"] = lose_request
+    silent.run(lambda txn: (compare(txn), txn.rollback()))
+
+
 def test_get_for_update_reads_the_newest_value_unless_the_key_was_written(db):
     first, second = db.transaction(), db.transaction()
     second.put("a", "from the snapshot")

@@ -461,6 +461,7 @@ class AsyncDatabase:
                         retries.check_turn(txn._txn)
                         return result
                 except Exception as error:
+                    await txn._txn.require_one_moment(error)
                     await retries.wait_after(conflict_behind(error, txn._txn), txn._txn)
         finally:
             retries.end()

@@ -332,7 +332,7 @@ class ChangeStream:
 class RawKeys:
     """Keys without transactions. They are separate from the keys of transactions.
 
-    After a lost answer, a write is repeated. So it may take effect twice during its call.
+    After a lost answer, a write is repeated, but takes effect only once.
     """
 
     def __init__(self, connection: Connection) -> None:
@@ -475,6 +475,7 @@ class Database:
                     retries.end()
                     return result
                 except Exception as error:
+                    finish(txn._txn.require_one_moment(error))
                     finish(retries.wait_after(conflict_behind(error, txn._txn), txn._txn))
         except BaseException:  # Unlike finally, this also completes an end that was interrupted.
             retries.end()

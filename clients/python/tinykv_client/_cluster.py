@@ -24,7 +24,7 @@ from ._workers import LOG, Workers
 
 Isolation = Literal["snapshot", "serializable"]
 
-DEFAULT_ADDRESS = "127.0.0.1:2379,127.0.0.1:20160"  # the default ports of a scheduler and a store
+DEFAULT_ADDRESS = "127.0.0.1:2379"  # A second address could be that of another cluster.
 DEFAULT_TIMEOUT = 20.0
 DEFAULT_LOCK_TTL = 3.0
 

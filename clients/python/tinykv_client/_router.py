@@ -14,7 +14,7 @@ from ._job import Job
 from ._protobuf import Message, Method
 from ._regions import Peer, Regions, Route
 from ._scheduler import Scheduler
-from ._tickets import Tickets
+from ._tickets import Tickets, Write
 
 _REGIONS_PER_LOOKUP = 64
 # A request for a lock that was wanted for this long waits for another transaction.
@@ -92,6 +92,7 @@ class Router:
         last_bound: bytes,
         update: Callable[[], Request] | None,
     ) -> tuple[Response, Route]:
+        write = Write() if method in _RAW_WRITES else None
         while True:
             job.check_limit()
             route = self._regions.find(bound)
@@ -108,7 +109,7 @@ class Router:
             context = peer.context + _common_context(self._scheduler.known_id, int(100 * timeout))
             sent = context + body + (update().SerializeToString() if update else b"")
             try:
-                response = await self._attempt(job, address, method, sent, timeout)
+                response = await self._attempt(job, address, method, sent, timeout, write)
             except Failure as failure:
                 if failure.may_have_arrived:
                     job.unanswered.add(method)
@@ -161,13 +162,19 @@ class Router:
         return route
 
     async def _attempt(
-        self, job: Job, address: str, method: Method[Any, Any], body: bytes, timeout: float
+        self,
+        job: Job,
+        address: str,
+        method: Method[Any, Any],
+        body: bytes,
+        timeout: float,
+        write: Write | None,
     ) -> Any:
         """Returns the response to one request. Raises the errors of Channels."""
-        if method not in _RAW_WRITES:
+        if write is None:
             answer = await job.runtime.call(address, method, body, timeout)
             return method.response.FromString(answer)
-        ticket = self._tickets.for_attempt(address, timeout)
+        sent_at, ticket = time.monotonic(), self._tickets.for_attempt(address, write, timeout)
         body += pb.GetRequest(context=pb.Context(ticket=ticket)).SerializeToString()
         is_open = True  # It remains so after an interrupt or a cancellation.
         try:
@@ -180,7 +187,7 @@ class Router:
             raise
         finally:
             if is_open:
-                self._tickets.abandon(ticket)
+                self._tickets.abandon(ticket, sent_at, write)
         if response.region_error.HasField("fresh_ticket"):
             self._tickets.renew(address, response.region_error.fresh_ticket)
         return response

@@ -330,6 +330,23 @@ class Txn(Reader):
                     return self._conflict_at(key, timestamp)
         return None
 
+    async def require_one_moment(self, error: Exception) -> None:
+        """Fails with a conflict if a lost lock has shown the function values of different moments.
+
+        Then `error`, which the function has raised, means nothing. Raises the errors of a read.
+        """
+        if isinstance(error, Error) or self.failure or self.commit_began is not None:
+            return
+        moment = max((timestamp for _, timestamp in self._newest.values()), default=0)
+        older = {key: seen for key, (seen, since) in self._newest.items() if since < moment}
+        if not older:
+            return
+        found = await Reader(self.cluster, self.runtime, moment).read_keys(list(older))
+        if key := next((key for key, seen in older.items() if found.get(key) != seen), None):
+            text = f"transaction {self.timestamp} has lost the lock of key {quote(key)}"
+            self.failure = ConflictError(text, key)
+            self.failure.__cause__ = error
+
     def _conflict_at(self, key: bytes, timestamp: int) -> ConflictError:
         text = f"key {quote(key)} was changed or locked at {timestamp}"
         conflict = ConflictError(f"{text}, after transaction {self.timestamp} had begun", key)
