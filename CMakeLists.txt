@@ -7,6 +7,9 @@ include(common/cmake/tinykv.cmake)
 
 # As a part of another project (FetchContent), this one has only the client library.
 if(NOT PROJECT_IS_TOP_LEVEL)
+  find_path(TinyKV_ASIO_DIR asio.hpp REQUIRED)
+  include_directories(SYSTEM ${TinyKV_ASIO_DIR})
+  include_directories(BEFORE ${PROJECT_SOURCE_DIR})  # The other project may have a folder common/, too.
   add_subdirectory(proto)
   add_subdirectory(common)
   if(TINYKV_HAS_DATABASE)

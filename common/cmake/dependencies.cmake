@@ -79,7 +79,7 @@ endif()
 find_program(GRPC_CPP_PLUGIN_PROGRAM grpc_cpp_plugin REQUIRED)
 
 # pkg-config needs seconds to list gRPC's libraries, and pkg_check_modules() would call it more than ten times.
-if(NOT DEFINED TINYKV_GRPC_ARCHIVE)
+if(PROJECT_IS_TOP_LEVEL AND NOT DEFINED TINYKV_GRPC_ARCHIVE)
   execute_process(COMMAND ${PKG_CONFIG_EXECUTABLE} --variable=libdir grpc++
                   OUTPUT_VARIABLE folder OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
   find_file(TINYKV_GRPC_ARCHIVE libgrpc++.a PATHS ${folder} ${folder}/${CMAKE_LIBRARY_ARCHITECTURE} NO_DEFAULT_PATH)
@@ -91,14 +91,14 @@ if(NOT DEFINED TINYKV_GRPC_ARCHIVE)
   set(TINYKV_GRPC_LIBRARIES "${names}" CACHE INTERNAL "libraries that a static gRPC needs")
 endif()
 
-# Some distributions, such as conda-forge, have only shared libraries.
+# Some distributions, such as conda-forge, have only shared libraries. Another project gets the gRPC that it uses itself.
 if(NOT TINYKV_GRPC_ARCHIVE)
   # gRPC does not look for these if pkg_check_modules() has cached variables with the same names.
   find_package(OpenSSL REQUIRED)
   find_package(ZLIB REQUIRED)
   find_package(Protobuf CONFIG QUIET)
   find_package(gRPC CONFIG REQUIRED)
-  target_link_libraries(tinykv_grpc INTERFACE gRPC::grpc++_reflection gRPC::grpc++
+  target_link_libraries(tinykv_grpc INTERFACE $<$<BOOL:${PROJECT_IS_TOP_LEVEL}>:gRPC::grpc++_reflection> gRPC::grpc++
     "$<TARGET_NAME_IF_EXISTS:absl::log_initialize>")
   target_link_libraries(tinykv_protobuf INTERFACE tinykv_grpc)  # It knows which protobuf it was built with.
   # An Abseil that was built with NDEBUG lacks an empty function that its header calls without NDEBUG. We keep

@@ -98,8 +98,19 @@ include(${CMAKE_CURRENT_LIST_DIR}/build_time.cmake)
 # Tests find their data through this file; see graders/process/source_path_test_util.h.
 file(WRITE ${PROJECT_BINARY_DIR}/source-root.txt "${PROJECT_SOURCE_DIR}\n")
 
+# Lets the targets in the given variables begin with tinykv_, if they share their namespace with another project.
+macro(tinykv_prefix)
+  if(NOT PROJECT_IS_TOP_LEVEL)
+    foreach(variable ${ARGN})
+      list(TRANSFORM ${variable} REPLACE "^(tinykv_)?([a-z0-9_]+)$" "tinykv_\\2")
+    endforeach()
+  endif()
+endmacro()
+
 # This target generates all headers and compiles nothing. clang-tidy and clangd need the headers.
-add_custom_target(generated_headers)
+set(TINYKV_HEADERS generated_headers)
+tinykv_prefix(TINYKV_HEADERS)
+add_custom_target(${TINYKV_HEADERS})
 
 # In a hand-out, holes leave some variables and functions unused. Allow this in the folders that have
 # the holes. Other files keep the solution's flags, so a compiler cache has their results.
@@ -117,6 +128,7 @@ endif()
 # Parses the arguments of a library, a program or a test into ARG_SOURCES, ARG_DEPENDS and so on.
 macro(tinykv_parse_target default_speed)
   cmake_parse_arguments(ARG "COURSE" "SPEED" "SOURCES;DEPENDS;DEFINITIONS;LABELS;RUNS" SPEED ${default_speed} ${ARGN})
+  tinykv_prefix(name ARG_DEPENDS)
 endmacro()
 
 # tinykv_library(NAME SOURCES a.cc b.cc DEPENDS other_targets [SPEED hot]) creates a static library. It is warm by

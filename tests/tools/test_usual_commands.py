@@ -61,7 +61,7 @@ class CMakeTest(ScratchTest):
         folders = ["-DCMAKE_INSTALL_BINDIR=sbin", "-DCMAKE_INSTALL_LIBDIR=lib/arch"]
         run("cmake", "-B", folder, "-DBUILD_TESTING=OFF", *without, *folders)
         self.assertNotRegex("\n".join(flags_in(folder)), "_test|/graders/")
-        run("cmake", "--build", folder, "--target", "generated_headers")
+        run("cmake", "--build", folder, "--target", "tinykv_public_headers")
 
         def installed(pattern: str) -> set[str]:
             run("cmake", "--install", folder, "--prefix", "/opt/kv", DESTDIR=str(staged))

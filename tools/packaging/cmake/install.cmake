@@ -5,16 +5,38 @@
 set(objects "")
 foreach(part raft_proto tinykv_proto common_base cluster_proto common_credentials common_storage common_region_routes
              common_client common_txn store_stub_proto cluster_stub_proto)
+  tinykv_prefix(part)
   list(APPEND objects $<TARGET_OBJECTS:${part}>)
 endforeach()
-add_library(tinykv STATIC ${objects})
+add_library(tinykv STATIC ${objects} $<$<TARGET_EXISTS:tinykv_absl_mutex>:$<TARGET_OBJECTS:tinykv_absl_mutex>>)
 set_target_properties(tinykv PROPERTIES LINKER_LANGUAGE CXX)
+
+# Users get copies of the headers, which include one another as "tinykv/common/…". So a user's own common/base/status.h
+# cannot replace ours.
+set(include ${PROJECT_BINARY_DIR}/include)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/installed_headers.txt)
+file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/installed_headers.txt headers REGEX "^(interface|internal) ")
+list(TRANSFORM headers REPLACE "^[a-z]+ " "")
+list(TRANSFORM headers PREPEND ${include}/tinykv/ OUTPUT_VARIABLE copies)
+foreach(header copy IN ZIP_LISTS headers copies)
+  if(header STREQUAL "tinykv.h")
+    set(root ${PROJECT_SOURCE_DIR}/common/client)
+  elseif(header MATCHES "^proto/")
+    set(root ${PROJECT_BINARY_DIR}/proto/gen)
+  else()
+    set(root ${PROJECT_SOURCE_DIR})
+  endif()
+  cmake_path(GET copy PARENT_PATH folder)
+  add_custom_command(OUTPUT ${copy} DEPENDS ${root}/${header} COMMAND ${CMAKE_COMMAND} -E make_directory ${folder}
+    COMMAND sed -E [[s,include "(common|proto)/,include "tinykv/\1/,]] ${root}/${header} > ${copy} VERBATIM)
+endforeach()
+add_custom_target(tinykv_public_headers DEPENDS ${copies})
+add_dependencies(tinykv_public_headers ${TINYKV_HEADERS})
+add_dependencies(tinykv tinykv_public_headers)
 
 # With FetchContent, the target has what TinyKVConfig.cmake.in gives to the installed library.
 if(NOT PROJECT_IS_TOP_LEVEL)
-  configure_file(common/client/tinykv.h include/tinykv.h COPYONLY)
-  set(gen ${PROJECT_BINARY_DIR}/proto/gen)
-  target_include_directories(tinykv SYSTEM INTERFACE ${PROJECT_BINARY_DIR}/include ${PROJECT_SOURCE_DIR} ${gen} ${gen}/proto)
+  target_include_directories(tinykv SYSTEM INTERFACE ${include} ${include}/tinykv ${TinyKV_ASIO_DIR})
   target_compile_features(tinykv INTERFACE cxx_std_23)
   target_compile_definitions(tinykv INTERFACE $<TARGET_PROPERTY:tinykv_flags,INTERFACE_COMPILE_DEFINITIONS>)
   target_link_libraries(tinykv INTERFACE tinykv_absl tinykv_grpc PkgConfig::SPDLOG PkgConfig::CRYPTO Threads::Threads)
@@ -42,19 +64,9 @@ tinykv_install_program(tinykv-ctl tinykv-ctl)
 tinykv_install_program(tinykv-dev tinykv-dev)
 
 install(TARGETS tinykv ARCHIVE COMPONENT library)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/installed_headers.txt)
-file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/installed_headers.txt headers REGEX "^(interface|internal) ")
-list(TRANSFORM headers REPLACE "^[a-z]+ " "")
 foreach(header ${headers})
-  if(header STREQUAL "tinykv.h")
-    set(root ${PROJECT_SOURCE_DIR}/common/client)
-  elseif(header MATCHES "^proto/")
-    set(root ${PROJECT_BINARY_DIR}/proto/gen)
-  else()
-    set(root ${PROJECT_SOURCE_DIR})
-  endif()
   cmake_path(GET header PARENT_PATH folder)
-  install(FILES ${root}/${header} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/tinykv/${folder} COMPONENT library)
+  install(FILES ${include}/tinykv/${header} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/tinykv/${folder} COMPONENT library)
 endforeach()
 
 # The package has the version of the programs. It satisfies a request for any earlier version, also one with a lower
@@ -73,9 +85,11 @@ install(FILES ${PROJECT_BINARY_DIR}/TinyKVConfig.cmake ${PROJECT_BINARY_DIR}/Tin
   DESTINATION ${package} COMPONENT library)
 
 if(BUILD_TESTING)
+  set(script -DSOURCE=${PROJECT_SOURCE_DIR} -DGENERATOR=${CMAKE_GENERATOR} -P ${CMAKE_CURRENT_LIST_DIR}/install_test.cmake)
   add_custom_target(install_test DEPENDS tinykv)  # ./tinykv test --label builds the target with the name of a test.
-  add_test(NAME install_test
-    COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DBUILD=${PROJECT_BINARY_DIR} -DGENERATOR=${CMAKE_GENERATOR}
-            -DINCLUDEDIR=${CMAKE_INSTALL_INCLUDEDIR} -P ${PROJECT_SOURCE_DIR}/tools/packaging/cmake/install_test.cmake)
+  add_custom_target(fetch_content_test)
+  add_test(NAME install_test COMMAND ${CMAKE_COMMAND} -DBUILD=${PROJECT_BINARY_DIR} ${script})
+  add_test(NAME fetch_content_test COMMAND ${CMAKE_COMMAND} ${script})
   set_tests_properties(install_test PROPERTIES TIMEOUT 1200 LABELS "common;slow")
+  set_tests_properties(fetch_content_test PROPERTIES TIMEOUT 1200 LABELS long)
 endif()
