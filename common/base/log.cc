@@ -125,9 +125,4 @@ absl::Status SetLevel(std::string_view name) {
                          " is unknown; it must be debug, info, warning, error or off");
 }
 
-absl::Status SetLevelFromEnvironment() {
-  const char* name = std::getenv("LOG_LEVEL");
-  return name == nullptr ? absl::OkStatus() : Annotate(SetLevel(name), "LOG_LEVEL");
-}
-
 }  // namespace tinykv::log

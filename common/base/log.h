@@ -76,8 +76,4 @@ void SetLevel(Level level);
 // Errors: kInvalidArgument; the message lists the valid names.
 absl::Status SetLevel(std::string_view name);
 
-// Sets the level from the environment variable LOG_LEVEL, if that is set. Errors: same as
-// SetLevel().
-absl::Status SetLevelFromEnvironment();
-
 }  // namespace tinykv::log

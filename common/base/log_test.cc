@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <sstream>
 #include <string>
 #include <string_view>
@@ -24,13 +23,10 @@ std::string WithoutTime(const std::string& line) {
   return line.substr(head.size());
 }
 
-// Starts each test with the default level and without LOG_LEVEL.
+// Starts each test with the default level.
 class Log : public testing::Test {
  protected:
-  void SetUp() override {
-    unsetenv("LOG_LEVEL");
-    SetLevel(Level::kInfo);
-  }
+  void SetUp() override { SetLevel(Level::kInfo); }
   void TearDown() override { SetUp(); }
 
   // Returns what `write` wrote to standard error, without the time at the beginning of the line.
@@ -85,23 +81,18 @@ TEST_F(Log, LeavesOutWhatIsBelowItsLevel) {
   EXPECT_EQ(Capture(write_all), "");
 }
 
-TEST_F(Log, TakesItsLevelByNameOrFromTheEnvironment) {
+TEST_F(Log, TakesItsLevelByName) {
   ASSERT_TRUE(SetLevel("error").ok());
   EXPECT_FALSE(Enabled(Level::kWarning));
-  ASSERT_TRUE(SetLevelFromEnvironment().ok());  // LOG_LEVEL is not set, so nothing changes.
-  EXPECT_FALSE(Enabled(Level::kWarning));
-  setenv("LOG_LEVEL", "debug", 1);
-  ASSERT_TRUE(SetLevelFromEnvironment().ok());
+  ASSERT_TRUE(SetLevel("debug").ok());
   EXPECT_TRUE(Enabled(Level::kDebug));
 }
 
 TEST_F(Log, RefusesAnUnknownLevelAndNamesTheValidOnes) {
-  setenv("LOG_LEVEL", "loud", 1);
-  const absl::Status status = SetLevelFromEnvironment();
+  const absl::Status status = SetLevel("loud");
   EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument);
   EXPECT_EQ(MessageOf(status),
-            "LOG_LEVEL: log level \"loud\" is unknown; it must be debug, info, warning, error or "
-            "off");
+            "log level \"loud\" is unknown; it must be debug, info, warning, error or off");
   EXPECT_TRUE(Enabled(Level::kInfo));
 }
 

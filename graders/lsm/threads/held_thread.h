@@ -29,7 +29,6 @@ class HeldThread {
 
   // Runs the thread until it is held again or ends. Returns false if it has ended.
   bool Continue();
-  bool ended() const { return ended_; }
 
   // Holds the calling thread until the next Continue(). Does nothing if it is no HeldThread.
   static void Hold();
