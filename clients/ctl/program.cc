@@ -89,7 +89,7 @@ constexpr char kFooter[] =
     "\n"
     "Exit status: 0 success, 1 the key does not exist or the cluster has a problem, 2 an error.\n"
     "A session that reads its commands from a file or pipe ends with 2 if one has failed.\n"
-    "\"tinykv-ctl get --help\" says more about a command.";
+    "\"tinykv-ctl get --help\" says more about a command, and \"tinykv-ctl help --all\" about all.";
 
 struct GlobalOptions {
   std::optional<std::string> address;
@@ -258,6 +258,15 @@ ExitCode Run(const GlobalOptions& options, const Arguments& arguments, const Add
   return arguments.run != nullptr ? RunCommand(session, arguments) : RunSession(session);
 }
 
+// Prints the help of each command of `group`, and of their commands. `words` select the group.
+void PrintHelpOfCommands(const CLI::App& group, const std::string& words) {
+  for (const CLI::App* command : group.get_subcommands({})) {
+    const std::string name = Concat(words, ' ', command->get_name());
+    std::cout << "\n== " << name << " ==\n" << command->help(words);
+    PrintHelpOfCommands(*command, name);
+  }
+}
+
 int Main(int argc, char** argv, const Additions& additions) {
   CLI::App app(kDescription);
   // Allow --json after the command, too.
@@ -268,7 +277,9 @@ int Main(int argc, char** argv, const Additions& additions) {
   AddGlobalOptions(app, options);
   Arguments arguments;
   AddAllCommands(app, arguments, additions);
-  const CLI::App* const help = app.add_subcommand("help", "the same as --help");
+  CLI::App* const help = app.add_subcommand("help", "the same as --help");
+  bool wants_all_help = false;
+  help->add_flag("--all", wants_all_help, "Add the help of every command");
   // Set this last, because later commands inherit it.
   app.footer(absl::StrReplaceAll(kFooter, {{"{backup}", additions.backup_example}}));
   const std::string whole_help = app.help();  // app.parse() changes the result of help().
@@ -288,6 +299,7 @@ int Main(int argc, char** argv, const Additions& additions) {
   }
   if (help->parsed()) {
     std::cout << whole_help;
+    if (wants_all_help) PrintHelpOfCommands(app, "tinykv-ctl");
     return Exit(ExitCode::kOk);
   }
   if (!app.get_subcommands().empty() && arguments.run == nullptr) {

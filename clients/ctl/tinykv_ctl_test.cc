@@ -92,6 +92,14 @@ TEST_F(TinyKvCtl, HelpsWithoutAStore) {
   }
 }
 
+TEST_F(TinyKvCtl, PrintsTheHelpOfAllCommandsAtOnce) {
+  const Result r = Run({"help", "--all"});
+  EXPECT_EQ(r.exit, 0);
+  for (const char* part : {"Exit status:", "Usage: tinykv-ctl region split ", "--if-missing"}) {
+    EXPECT_NE(r.out.find(part), std::string::npos) << part;
+  }
+}
+
 TEST_F(TinyKvCtl, ReadsEscapesUnlessToldNotTo) {
   EXPECT_EQ(Run({"raw", "put", "a\\x00b", "tab\\t\xff"}).exit, 0);
   EXPECT_EQ(store_.contents(ColumnFamily::kDefault).at(std::string("a\0b", 3)), "tab\t\xff");
