@@ -17,15 +17,19 @@ absl::StatusOr<std::optional<raft_serverpb::RegionLocalState>> SavedState(lsm::D
                                                      Concat("the state of ", NameOf(region)));
 }
 
+void DeleteData(const metapb::Region& region, lsm::WriteBatch& batch) {
+  for (const lsm::Ingestion::Range& keys : ReplacedKeys(region, region)) {
+    batch.DeleteRange(keys.column_family, keys.begin, keys.end);
+  }
+}
+
 }  // namespace
 
 absl::Status Applier::Begin(const metapb::Region& region, Applied& applied,
                             lsm::WriteBatch& batch) {
   TKV_ASSIGN_OR_RETURN(const auto former, SavedState(kv_, region.id()));
   if (former && former->state() == raft_serverpb::Tombstone) {
-    for (const lsm::Ingestion::Range& keys : ReplacedKeys(region, region)) {
-      batch.DeleteRange(keys.column_family, keys.begin, keys.end);
-    }
+    DeleteData(region, batch);
     return absl::OkStatus();
   }
   PutRegionState(region, raft_serverpb::Normal, batch);
@@ -36,18 +40,19 @@ absl::Status Applier::Begin(const metapb::Region& region, Applied& applied,
 }
 
 absl::Status Applier::Remove(const EndRegion& end) {
-  lsm::Ingestion ingestion;
+  lsm::WriteBatch batch;
   if (end.has_data) {
-    ingestion.cleared = ReplacedKeys(end.last, end.last);
+    DeleteData(end.last, batch);
   } else if (const auto saved = SavedState(kv_, end.last.id()); !saved.ok()) {
     return saved.status();
   } else if (*saved && (*saved)->state() != raft_serverpb::Tombstone) {
     // A split has brought the data after the peer was stopped.
-    ingestion.cleared = ReplacedKeys((*saved)->region(), (*saved)->region());
+    DeleteData((*saved)->region(), batch);
   }
-  PutRegionState(end.last, raft_serverpb::Tombstone, ingestion.batch);
-  ingestion.batch.Delete(kMetaFamily, ApplyStateKey(end.last.id()));
-  absl::Status status = kv_.Ingest(std::move(ingestion));
+  PutRegionState(end.last, raft_serverpb::Tombstone, batch);
+  batch.Delete(kMetaFamily, ApplyStateKey(end.last.id()));
+  // An ingestion would flush the memtable, and no other region could apply entries meanwhile.
+  absl::Status status = kv_.Write({.sync = true}, batch);
   if (status.ok()) regions_.erase(end.last.id());
   return status;
 }

@@ -122,8 +122,9 @@ TEST_F(RegionLifeTest, ARemovedPeerLosesItsDataAndMayComeBackUnderANewId) {
   ASSERT_TRUE(Change(1, eraftpb::RemoveNode, removed, removed).ok());
   RunFor(seconds(6));
   EXPECT_EQ(PeerOf(removed, 1), nullptr);
-  EXPECT_EQ(KeysOn(removed), "");
+  EXPECT_EQ(nodes_[removed]->machine.kv().GetStatistics().flushes, 0u) << "it stops all regions";
   LosePower(removed);
+  EXPECT_EQ(KeysOn(removed), "");
   EXPECT_EQ(PeerOf(removed, 1), nullptr);
   EXPECT_TRUE(Put(1, "b").ok());
 
