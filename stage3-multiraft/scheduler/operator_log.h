@@ -14,6 +14,7 @@ namespace tinykv::scheduler {
 struct EndedOperator {
   RegionId region = 0;
   Operator plan = {};
+  StoreId leader = 0;  // the store that led the region at the start
   Duration began{0};
   Duration ended{0};
   bool is_finished = false;  // All parts were executed. Otherwise, the scheduler gave it up.

@@ -240,6 +240,7 @@ void SchedulerCore::End(RegionId region, bool is_finished, Duration now) {
   if (running == operators_.end()) return;
   ended_operators_.Add({.region = region,
                         .plan = running->second.plan,
+                        .leader = running->second.leader,
                         .began = running->second.began,
                         .ended = now,
                         .is_finished = is_finished});

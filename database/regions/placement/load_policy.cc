@@ -59,43 +59,49 @@ void AddWork(const RegionReport& region, std::map<StoreId, double>& work) {
 }
 
 // Returns the next operator that brings a region to the stores of `goal`, of which the first should
-// lead. Returns nothing if the region is there, or cannot go on. The leader moves last, so that
-// clients must find a new one only once.
+// lead. Returns nothing if the region is there, or cannot go on. The leader moves first, so that a
+// loaded store sends only one copy of the region, and the new leader the others.
 std::optional<Operator> StepTowards(const Stores& goal, const RegionReport& region,
                                     const StoreTable& stores) {
   const auto can_lead = [&](StoreId id) {
     return stores.CanTake(stores.Get(id), 0) && !stores.IsBanned(stores.Get(id));
   };
   const Stores present = StoresOf(region);
-  for (const StoreId from : present | std::views::reverse) {
-    if (std::ranges::contains(goal, from)) continue;
-    for (const StoreId to : goal | std::views::reverse) {
-      if (from == present.front() && !can_lead(to)) continue;
-      if (scheduler::WouldBecomeFull(stores.Get(to), region)) continue;
+  const StoreId leader = goal.front();
+  if (leader != present.front() && std::ranges::contains(present, leader) && can_lead(leader))
+    return scheduler::PlanTransfer(region, leader);
+  for (const StoreId to : goal) {
+    if (scheduler::WouldBecomeFull(stores.Get(to), region)) continue;
+    for (const StoreId from : present | std::views::reverse) {
+      if (std::ranges::contains(goal, from) || (from == present.front() && !can_lead(to))) continue;
       if (auto plan = scheduler::PlanRequestedMove({from, to}, region, stores)) return plan;
     }
   }
-  const StoreId leader = goal.front();
-  if (leader == present.front() || !std::ranges::contains(present, leader) || !can_lead(leader))
-    return std::nullopt;
-  return scheduler::PlanTransfer(region, leader);
+  return std::nullopt;
 }
 
-// Returns whether a store of the region has no capacity to spare, and has just given away a
-// replica.
+// Returns whether a region must not be copied now, because this would take too much time from the
+// clients of a saturated store. Such a store sends one copy at a time, and then rests for twice as
+// long. The move of an idle region relieves no store, so it also waits for the other replicas.
 bool NeedsRest(const SchedulerCore& core, const RegionReport& region, Duration now) {
   constexpr double kSaturated = 0.7;
-  constexpr Duration kRest = seconds(3);
-  const auto tires = [&](const Operator& plan) {
+  const bool is_idle = LeaderWorkOf(region) < kBusyWorkMin;
+  const auto is_saturated = [&](StoreId id) {
+    return core.stores().Get(id).stats.utilization() >= kSaturated;
+  };
+  const auto tires = [&](const Operator& plan, StoreId sender) {
     const StoreId from = plan.remove.store_id();
-    return scheduler::FindPeerOn(region, from) != nullptr &&
-           core.stores().Get(from).stats.utilization() >= kSaturated;
+    if (is_idle && scheduler::FindPeerOn(region, from) != nullptr && is_saturated(from))
+      return true;
+    return plan.add.store_id() != 0 && sender == region.leader().store_id() && is_saturated(sender);
   };
   for (const auto& [id, running] : core.operators()) {
-    if (tires(running.plan)) return true;
+    if (tires(running.plan, running.leader)) return true;
   }
-  return std::ranges::any_of(core.ended_operators().last(), [&](const auto& ended) {
-    return now - ended.ended < kRest && tires(ended.plan);
+  return std::ranges::any_of(core.ended_operators().last(), [&](const auto& past) {
+    const Duration rest =
+        std::clamp<Duration>(2 * (past.ended - past.began), seconds(is_idle ? 3 : 0), minutes(1));
+    return now - past.ended < rest && tires(past.plan, past.leader);
   });
 }
 
@@ -107,11 +113,13 @@ class LoadPlanner {
     if (now_ >= next_look_) Look(core);
     const RegionId id = region.region().id();
     if (ShouldSplit(region)) return Placement{.split = OrderSplit(region)};
-    if (const auto goal = plan_.moves.find(id); goal != plan_.moves.end())
-      return Placement{.move = StepTowards(goal->second, region, core.stores())};
+    if (const auto goal = plan_.moves.find(id); goal != plan_.moves.end()) {
+      const std::optional<Operator> move = StepTowards(goal->second, region, core.stores());
+      const bool waits = move && move->add.store_id() != 0 && NeedsRest(core, region, now);
+      return waits ? Placement{} : Placement{.move = move};
+    }
     // During a round, the other regions wait. They would take the few places for operators.
     if (busy_.contains(id) || IsInRound()) return Placement{};
-    // The move of an idle region relieves no store, and takes time from the clients.
     if (LeaderWorkOf(region) < kBusyWorkMin && NeedsRest(core, region, now)) return Placement{};
     return std::nullopt;
   }

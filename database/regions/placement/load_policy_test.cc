@@ -248,6 +248,29 @@ TEST_P(LoadPolicyTest, UsesNewStoresInGroupsAndComesToRest) {
   EXPECT_EQ(cluster_.SetsOfStores(), groups);
 }
 
+TEST_P(LoadPolicyTest, ASaturatedStoreSendsOneCopyAtATimeAndThenRests) {
+  cluster_.AddStores(3);
+  for (StoreId i = 0; i < 48; ++i) {
+    cluster_.AddRegion({1 + i % 3, 1 + (i + 1) % 3, 1 + (i + 2) % 3},
+                       {.reads = kUpdates.reads / 48, .writes = kUpdates.writes / 48});
+  }
+  cluster_.Run(300);
+  cluster_.AddStores(9);
+  cluster_.copy_seconds = 2;
+  std::map<StoreId, int> sending_seconds;
+  for (int second = 1; second <= 20; ++second) {
+    cluster_.Run(1);
+    for (const auto& [region, running] : cluster_.core().operators()) {
+      if (running.leader <= 3 && running.plan.add.store_id() != 0) {
+        ASSERT_LE(++sending_seconds[running.leader], 2 + second / 3);
+      }
+    }
+  }
+  EXPECT_EQ(sending_seconds.size(), 3u);
+  cluster_.Run(600);
+  EXPECT_LT(cluster_.Peak() * 12, 1.3);
+}
+
 TEST_P(LoadPolicyTest, UsesAnyNumberOfStores) {
   cluster_.AddStores(3);
   cluster_.AddRegion({1, 2, 3}, GetParam() % 2 == 0 ? kUpdates : LoadedCluster::Demand{.reads = 1});
@@ -331,13 +354,13 @@ int MeasureRepair(uint64_t seed, bool has_groups) {
     cluster.AddRegion({all[0], all[1], all[2]}, {.reads = 0.4 / 480, .writes = 0.2 / 480});
   }
   if (!has_groups) cluster.rate_max = 0.5 * LoadedCluster::kWorkOfProcessor;
-  cluster.Run(900);
+  cluster.Run(1800);
   EXPECT_EQ(cluster.SetsOfStores().size() == 4, has_groups);
   cluster.copy_seconds = 3;
   cluster.LoseStore(1);
   int seconds = 0;
   for (; !cluster.IsRepaired() && seconds < 1000; ++seconds) cluster.Run(1);
-  cluster.Run(600);
+  cluster.Run(3600);
   EXPECT_EQ(cluster.Run(300), 0);
   return seconds;
 }
