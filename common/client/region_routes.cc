@@ -125,8 +125,10 @@ RegionRoutes::Routes::iterator RegionRoutes::Current(const RegionRoute& route) {
 
 void RegionRoutes::LearnFromNotLeader(const RegionRoute& route, const errorpb::NotLeader& error) {
   if (!error.has_leader()) return TryNextPeer(route);
-  // If the leader is a new peer, the members have changed.
-  if (PeerWithId(route.region, error.leader().id()) == nullptr) return Forget(route);
+  // The leader may be a new peer. Its address saves a lookup, which many clients would need at
+  // once.
+  const bool is_new = PeerWithId(route.region, error.leader().id()) == nullptr;
+  if (is_new && error.leader_address().empty()) return Forget(route);
   const auto known = Current(route);
   if (known != routes_.end()) known->second = WithLeader(route, error.leader());
 }

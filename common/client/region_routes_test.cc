@@ -86,6 +86,19 @@ TEST_F(RegionRoutesTest, ANotLeaderErrorNamesTheLeaderOrLeadsToTheNextPeer) {
   EXPECT_EQ(RegionOf("a"), 0u);
 }
 
+TEST_F(RegionRoutesTest, ANewLeaderWithAnAddressNeedsNoLookup) {
+  routes_.Learn(Region(1, "", "", 1), nullptr);
+  errorpb::Error error;
+  error.mutable_not_leader()->mutable_leader()->set_id(99);
+  error.mutable_not_leader()->mutable_leader()->set_store_id(7);
+  error.mutable_not_leader()->set_leader_address("store-7:20160");
+  Fail("a", error);
+  ASSERT_EQ(RegionOf("a"), 1u);
+  EXPECT_EQ(StoreOf("a"), 7u);
+  routes_.TryNextPeer(*routes_.Find("a"));
+  EXPECT_EQ(StoreOf("a"), 1u);
+}
+
 TEST_F(RegionRoutesTest, AfterASplitTheSameStoreIsAskedForBothHalves) {
   const metapb::Region whole = Region(1, "", "", 1);
   routes_.Learn(whole, &whole.peers(1));

@@ -1,5 +1,6 @@
 #include "database/client/region_lookup.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/limit.h"
@@ -11,7 +12,10 @@ namespace {
 
 constexpr Limit<int> kRegionsPerLookup = {"regions of a lookup", 64};
 constexpr size_t kRememberedAnswersMax = 1024;
-constexpr Duration kPauseAfterLookupError = std::chrono::seconds(5);
+// One late answer must not keep a call from the scheduler for the rest of its deadline, because
+// most stores of a large cluster do not know its region. So the pause begins short, and doubles.
+constexpr Duration kPauseMin = std::chrono::milliseconds(250);
+constexpr Duration kPauseMax = std::chrono::seconds(5);
 constexpr Duration kStoresAgeMax = std::chrono::seconds(30);
 
 }  // namespace
@@ -29,9 +33,10 @@ bool RegionLookup::Find(const Aim& aim) {
   if (routes_.Find(aim)) return true;  // Many calls share one answer.
   if (!IsAvailable()) return false;
   const absl::StatusOr<bool> is_new = Learn(aim);
+  pause_ = is_new.ok() ? Duration::zero() : std::clamp(2 * pause_, kPauseMin, kPauseMax);
   if (is_new.ok()) return *is_new && routes_.Find(aim);
   const bool has_none = MeansNoScheduler(is_new.status());
-  next_attempt_ = has_none ? Duration::max() : clock_.Now() + kPauseAfterLookupError;
+  next_attempt_ = has_none ? Duration::max() : clock_.Now() + pause_;
   return false;
 }
 
@@ -39,7 +44,7 @@ void RegionLookup::RefreshStores() {
   if (!routes_.TakeDoubt() && clock_.Now() < next_refresh_) return;
   // After an error, the old list stays in use. If it is wrong, the calls report that.
   const absl::Status status = LearnStores();
-  if (!status.ok()) next_refresh_ = clock_.Now() + kPauseAfterLookupError;
+  if (!status.ok()) next_refresh_ = clock_.Now() + kPauseMax;
   if (MeansNoScheduler(status)) next_attempt_ = Duration::max();
 }
 

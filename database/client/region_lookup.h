@@ -60,6 +60,7 @@ class RegionLookup {
   ClusterRoutes& routes_;
   const Clock& clock_;
   std::atomic<Duration> next_attempt_ = Duration::zero();
+  Duration pause_ = Duration::zero();  // after the last lookup
   Duration next_refresh_ = Duration::zero();
   std::unique_ptr<SchedulerConnection> scheduler_;  // null before the first question
   std::set<uint64_t> stores_;                       // whose addresses the routes have got
