@@ -239,6 +239,8 @@ class Crowd {
         ++done_;
         longest_pause_ = std::max(longest_pause_, cluster_.Now() - done_at_);
         done_at_ = cluster_.Now();
+      } else if (is_growing_) {
+        Found("a request has failed: ", MessageOf(status));
       } else if (MayHaveCommitted(status)) {
         ++unknown_;
         if (is_overloaded_) Found("the result of a commit is unknown: ", MessageOf(status));
@@ -354,21 +356,25 @@ class Crowd {
     ExpectProgress(least);
   }
 
-  // Three stores are added to three fully used ones.
+  // Nine or three stores are added to three fully used ones.
   void Grow() {
     constexpr uint64_t kClients = 100;
     SetClients(kClients);
     const double before = Measure(seconds(25), seconds(10));
-    SetSituation("after three stores were added");
-    for (int i = 0; i < 3; ++i) {
+    const int stores = cluster_.plan().seed % 2 == 1 ? 9 : 3;
+    SetSituation(Concat("after ", stores, " stores were added"));
+    is_growing_ = true;
+    for (int i = 0; i < stores; ++i) {
       Host& added = cluster_.AddStore();
       Thread::Await([&] { return added.starts() > 0; });
       added.process().step_time = load_.step_time;
     }
     SetClients(2 * kClients);
-    ExpectProgress(before / 2);
-    Expect(Measure(seconds(25), seconds(10)), 1.5 * before);
+    for (int window = 0; window < 15; ++window)
+      Expect(Measure(seconds(0), seconds(5)), 0.75 * before);
+    Expect(Measure(seconds(0), seconds(10)), 1.5 * before);
     Insist(cluster_, "come to rest under load", [this] { return CheckRest(cluster_); });
+    is_growing_ = false;
     if (load_.loses_store) LoseStore(before / 4);
   }
 
@@ -393,6 +399,7 @@ class Crowd {
   Cluster& cluster_;
   const Overload load_ = cluster_.plan().overload.value_or(Overload());
   bool is_overloaded_ = false;  // and there is no other trouble
+  bool is_growing_ = false;
   double arrivals_per_second_ = 0;
   uint64_t wanted_ = 0;
   uint64_t running_ = 0;
