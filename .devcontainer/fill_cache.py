@@ -29,7 +29,8 @@ def fill_cache(workspace: Workspace, parts: Sequence[str]) -> None:
     refuse_solutions(workspace)
     manifest = points.load(workspace)
     wanted = {task.part for task in manifest.chosen(parts, ())}
-    programs = sorted({part.program for part in manifest.parts if part.id in wanted})
+    chosen = [part for part in manifest.parts if part.id in wanted]
+    programs = sorted({name for part in chosen for name in (part.program, part.first_program)})
     # Files that are compiled already would not reach the cache.
     shutil.rmtree(workspace.build("release"), ignore_errors=True)
     build.build(workspace, "release", programs)

@@ -6,8 +6,8 @@ set -eu
 folder=$(mktemp -d)
 trap 'rm -r "$folder"' EXIT
 
-# The grading fails, because no task is solved.
-CCACHE_STATSLOG=$folder/log ./tinykv grade "$@" --json "$folder/report" || true
+# The grading fails, because no task is solved. Without --seed, it would not compile.
+CCACHE_STATSLOG=$folder/log ./tinykv grade "$@" --seed 1 --json "$folder/report" || true
 python3 - "$folder" <<'END'
 import json, pathlib, sys
 

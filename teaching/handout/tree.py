@@ -20,6 +20,7 @@ from tinykv.console import Failure, UsageError
 from tinykv.course import OPEN, Course
 from tinykv.files import listed
 from tinykv.git import git
+from tinykv.grade import unstarted
 from tinykv.workspace import EDITABLE, HANDOUT, Workspace
 
 from . import examples, exercise_list, leaks, open_classes, trim
@@ -177,9 +178,10 @@ def student_tree(reference: Mapping[str, File], origin_line: str, course: Course
             tree[name] = replace(file, content=owner.encode() + file.content)
     given = {name: file.content for name, file in tree.items() if name not in parts}
     texts = texts_of(tree)
-    page = exercise_list.page(texts, {name: holes_in(texts[name]) for name in parts})
-    digests = ignored.digests_text(given)
-    return with_texts(tree, {ignored.DIGESTS: digests, exercise_list.PAGE: page})
+    opened = {name: holes_in(texts[name]) for name in parts}
+    blanks = unstarted.blanks_text({name: (tree[name].content, opened[name]) for name in parts})
+    lists = {ignored.DIGESTS: ignored.digests_text(given), unstarted.BLANKS: blanks}
+    return with_texts(tree, {**lists, exercise_list.PAGE: exercise_list.page(texts, opened)})
 
 
 def plain_tree(reference: Mapping[str, File], origin_line: str, course: Course = Course()) -> Tree:
@@ -189,6 +191,7 @@ def plain_tree(reference: Mapping[str, File], origin_line: str, course: Course =
     manifests = [tomllib.loads(texts[name]) for name in texts if name.endswith("/points.toml")]
     parts = [part for manifest in manifests for part in manifest.get("part", [])]
     programs = [part["program"] for part in parts if course.is_released(part["id"])]
+    programs += [f"{program}-first" for program in programs]
     left = examples.fitted(trim.trimmed(texts, course, programs, unlinked(reference)), course)
     changed = {name: text for name, text in left.items() if text != texts[name]}
     changed |= {**course.files(), restore.STUBS: restore.stubs_text(left)}

@@ -109,7 +109,7 @@ class HandoutTest(ScratchTest):
                 *("HANDOUT", "README.md", "course.toml", "tinykv", "docs/book/index.md", "lsm/db.cc"),
                 *("graders/stage1/points.toml", "graders/handout-files.txt"),
                 *("EXERCISES.md", "graders/handout-digests.txt"),
-                "graders/handout-holes.json",
+                *("graders/handout-holes.json", "graders/handout-blanks.json"),
                 "stage1-standalone/twice.cc",
             },
         )

@@ -39,6 +39,7 @@ from .limits import Limits, tasks_at_once
 from .points import Manifest, Part, Task
 from .report import first_error, first_errors, wrapped
 from .result import Report, TaskResult
+from .unstarted import Untouched
 from .verdicts import Judgement
 
 # The presets that can grade, with the factor for their time limits.
@@ -151,7 +152,8 @@ def grade(
     with contextlib.redirect_stdout(io.StringIO()) if quiet else contextlib.nullcontext():
         explain_holes(manifest, options)
         grader = Grader(workspace, options, manifest)
-        grader.prepare(parts)
+        needed = grader.spare(parts, tasks) if workspace.is_handout else parts
+        grader.prepare(needed)
         results = grader.run_live(tasks, hooks) if hooks else grader.run(tasks)
     report = Report(
         preset=options.preset,
@@ -164,7 +166,12 @@ def grade(
     passed = news_of(options, tasks, results)
     if workspace.is_handout and not options.strict:
         passed = progress.remember(workspace, passed)
-    return advice.advised(workspace, manifest, report, passed, playable, grader.explained)
+    report = advice.advised(workspace, manifest, report, passed, playable, grader.explained)
+    if hooks and not needed and (step := report.next_step):
+        part = next((one for one in parts if step.task in manifest.tasks_of(one.program)), parts[0])
+        ahead = f"Compile while you read: ./tinykv build {options.preset} --target {part.program}"
+        report = replace(report, next_step=replace(step, lines=[*step.lines, ahead]))
+    return report
 
 
 def check_single_run(options: Options, tasks: Sequence[Task]) -> None:
@@ -223,10 +230,33 @@ class Grader:
         self._explained: dict[str, TaskResult] = {}
         self._stop = threading.Event()
 
+    def spare(self, parts: Sequence[Part], tasks: Sequence[Task]) -> list[Part]:
+        """Judges a student's tasks that need no run. Returns the parts that prepare() needs."""
+        options, untouched = self._options, Untouched(self._workspace)
+        if options.preset == "debug":  # The student will load the part's program into a debugger.
+            return list(parts)
+        must_run = options.seed is not None or options.trace or options.history or options.prints
+        needed = []
+        for part in parts:
+            holes = {one.id: untouched.hole_of(one) for one in tasks if one.part == part.id}
+            holes = dict.fromkeys(holes) if must_run else holes
+            has_holes = any(not one.after for one in tasks if one.part == part.id)
+            if not all(holes.values()) or (has_holes and part.id not in untouched.parts):
+                needed.append(part)
+                holes = {id_: hole for id_, hole in holes.items() if id_ not in part.first_tasks}
+                # A guard accepts only the programs of its first build.
+                if not part.first_tasks or options.guard or not all(holes.values()):
+                    continue
+                self._programs[part.id] = part.first_program
+            for id_, hole in holes.items():
+                sentence = f"the hole {hole} is not filled yet"
+                self._refused[id_] = Judgement(verdicts.NOT_STARTED, sentence)
+        return needed
+
     def prepare(self, parts: Sequence[Part]) -> None:
         """Builds the programs of these parts, and compares their tasks with the manifest."""
         # A program that runs could change the sources of the next one, so build all of them first.
-        built = list(filter(self._build, dict.fromkeys(part.program for part in parts)))
+        built = list(filter(self._build, dict.fromkeys(self._programs[one.id] for one in parts)))
         if self._options.guard and built:
             self._options.guard.note_build(self._workspace, self._options.preset, built)
         for program in built:
@@ -279,8 +309,9 @@ class Grader:
 
     def _refuse(self, program: str, verdict: str, sentence: str) -> None:
         """Gives all tasks of a program the same verdict without running them."""
-        for task in self._manifest.tasks_of(program):
-            self._refused[task] = Judgement(verdict, sentence)
+        for task in self._manifest.tasks:
+            if self._programs[task.part] == program:
+                self._refused[task.id] = Judgement(verdict, sentence)
 
     def _build(self, program: str) -> bool:
         """Builds a program. Returns False if it does not compile. Errors: Failure."""

@@ -6,7 +6,7 @@ import difflib
 import re
 import tomllib
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from .. import course
@@ -19,11 +19,20 @@ from ..workspace import Workspace, shown
 
 @dataclass(frozen=True)
 class Part:
-    """A part of the course. `program` is the CMake target with the graders of its tasks."""
+    """A part of the course. `program` is the CMake target with the graders of its tasks.
+
+    `first_program` has only the `first_tasks`, with which students begin, so it compiles sooner.
+    """
 
     id: str
     title: str
     program: str
+    first_tasks: Sequence[str] = field(default=(), compare=False)
+
+    @property
+    def first_program(self) -> str:
+        """The target with the first tasks, or `program` if the part names none."""
+        return f"{self.program}-first" if self.first_tasks else self.program
 
 
 @dataclass(frozen=True)
@@ -64,7 +73,8 @@ class Manifest:
     def tasks_of(self, program: str) -> list[str]:
         """Returns the tasks that a program must contain."""
         parts = {part.id for part in self.parts if part.program == program}
-        return [task.id for task in self.tasks if task.part in parts]
+        first = [id_ for one in self.parts if one.first_program == program for id_ in one.first_tasks]
+        return [task.id for task in self.tasks if task.part in parts or task.id in first]
 
     def chosen(self, parts: Sequence[str], only: Sequence[str]) -> list[Task]:
         """Returns the tasks in `only`, in order, and all of `parts` if `only` has none of theirs.
@@ -149,7 +159,7 @@ TRACK_EXERCISES = "teaching/handout/files/engine.toml"
 OPEN_PAGES = ("stage*/open.md", "stage4/latches.md")
 
 # The keys of each table, with the types that a value may have.
-PART_KEYS = {"id": (str,), "title": (str,), "program": (str,)}
+PART_KEYS = {"id": (str,), "title": (str,), "program": (str,), "first_tasks": (list,)}
 TASK_KEYS = {
     "id": (str,),
     "part": (str,),
@@ -163,7 +173,7 @@ TASK_KEYS = {
     "usual_seconds": (int, float),
     "run_seconds": (int, float),
 }
-OPTIONAL = {"seeds", "after", "least", "usual_seconds", "run_seconds"}
+OPTIONAL = {"seeds", "after", "least", "usual_seconds", "run_seconds", "first_tasks"}
 KINDS = {
     str: "a text",
     int: "a whole number",
