@@ -44,7 +44,7 @@ PAGES = (
     *("internals/architecture.md", "internals/engine.md", "internals/tour.md"),
     *("operate/monitoring.md", "operate/running.md", "operate/security.md"),
     *("reference/graders-output.md", "reference/hand-out.md", "reference/histories.md"),
-    *("reference/metrics.md", "reference/settings.md"),
+    *("reference/files.md", "reference/metrics.md", "reference/settings.md"),
     *("use/change-streams.md", "use/cpp.md", "use/ctl.md", "use/raw-keys.md", "use/sql.md"),
 )
 # The translations would not follow a hand-out's settings. The book's site has them.

@@ -1,4 +1,4 @@
-// PairFile reads the keys and values in a file for `load`. docs/use/ctl.md describes the formats.
+// PairFile reads the keys and values in a file for `load`. docs/reference/files.md has the formats.
 //
 // If a file has two readings that give different data, the error names the line, and the option
 // that decides.

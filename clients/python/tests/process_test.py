@@ -133,7 +133,7 @@ def test_the_programs_of_the_manual_work(address, tmp_path):
     def blocks(page):
         return [block.replace("127.0.0.1:2379", address) for block in python_blocks(page)]
 
-    *guide, test, _service = blocks(ROOT / "docs/use/python.md")
+    *guide, test = blocks(ROOT / "docs/use/python.md")
     for program in ("".join(guide), *blocks(SOURCE / "README.md")):
         promised = re.findall(r"# prints (.*)", program)
         assert promised and output_of("-c", program).splitlines() == promised

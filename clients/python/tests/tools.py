@@ -29,9 +29,9 @@ def code_of(page):
 
 
 def web_service(address):
-    """Returns the names of the service that ends the guide."""
+    """Returns the names of the web service of the manual."""
     names = SimpleNamespace()
-    code = python_blocks(ROOT / "docs/use/python.md")[-1]
+    [code] = python_blocks(ROOT / "docs/examples/web-service.md")
     exec(code.replace("127.0.0.1:2379", address), vars(names))
     return names
 

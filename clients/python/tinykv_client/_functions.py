@@ -2,7 +2,13 @@
 
 A decorator or a lambda can hide a function with `async` or `yield`, whose call only returns an
 object that would do the work later. So the checks look at the result, too, and at the tasks,
-threads and calls in thread pools that the function has started.
+threads and calls in thread pools that the function has started. They miss:
+- work that reaches an older thread or task in another way, such as a queue.Queue or
+  multiprocessing's ThreadPool, and work that another thread gives to a pool;
+- work that finds the transaction only through a list, a global variable or a context variable, or
+  that lies behind more than 256 other objects;
+- a bound method, a context manager or an unstarted thread inside a result such as a dataclass;
+- all calls in pools, if other tools have taken both ids 3 and 4 of sys.monitoring.
 """
 
 import asyncio
