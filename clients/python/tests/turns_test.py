@@ -6,7 +6,7 @@ from typing import Any
 from unittest import mock
 
 import pytest
-from tinykv_client import LockTimeoutError, _transaction
+from tinykv_client import LockTimeoutError, _transaction, time_limit
 from tinykv_client import _messages as pb
 from tinykv_client._asyncio_runtime import AsyncioRuntime
 from tinykv_client._job import Job
@@ -26,6 +26,30 @@ def test_readers_share_their_turn_and_may_be_passed() -> None:
     assert [turn.has_come.is_set for turn in order] == [True, True, True, False]
     writer.end()
     assert third.has_come.is_set
+
+
+def test_a_slow_writer_stops_no_reader() -> None:
+    turns = Turns()
+    reader = Turn(turns, {b"a"}, {b"r"})
+    turns.join(Turn(turns, {b"r"}))
+    turns.join(reader)
+    has_come_at_once = reader.has_come.is_set
+    turns.pass_readers(reader)
+    assert (has_come_at_once, reader.has_come.is_set) == (False, True)
+
+
+def test_a_time_limit_shortens_the_pause_of_a_waiter(monkeypatch: pytest.MonkeyPatch) -> None:
+    runtime = mock.Mock(sleep=mock.AsyncMock(side_effect=InterruptedError))
+    cluster = mock.Mock(lanes=Turns(), lane_numbers=itertools.count(), is_inherited=True)
+    cluster.job.return_value = Job(runtime, 600)
+    cluster.options.lock_ttl = cluster.options.timeout = 600
+    cluster.heartbeats.begin.return_value.primary = b"hot"
+    answer = pb.LockResponse(held_by=1, pause_ms=500_000)
+    monkeypatch.setattr(_transaction, "call_for", mock.AsyncMock(return_value=answer))
+    txn = _transaction.Txn(cluster, runtime, 10, 0.0, "snapshot")
+    with time_limit(60), pytest.raises(InterruptedError):
+        asyncio.run(txn.get_for_update("hot", 600))
+    assert runtime.sleep.call_args.args[0] < 60
 
 
 def test_a_crowd_sends_few_requests_and_rolls_back_no_lock_that_it_never_got(

@@ -36,6 +36,8 @@ DEFAULT_LOCK_WAIT = 10.0
 
 # A request waits this long in the store. Its repetition gets the same place in the queue.
 _WAIT_IN_STORE_SECONDS = 0.5
+# A wait ends this long before a time_limit(), so that the store's answer arrives in time.
+_ANSWER_SECONDS = 0.1
 _KEYS_PER_LOCK_REQUEST_MAX = 256
 # A database has this many requests for the same first locks in the stores. The others wait in it.
 _LANES = 8
@@ -371,6 +373,7 @@ class Txn(Reader):
     async def _acquire(self, keys: Keys, wait: float) -> None:
         """Locks one region after the other. In parallel, two such calls could deadlock."""
         began = time.monotonic()
+        wait = min(wait, max(end_of_limits() - began - _ANSWER_SECONDS, 0))
         written = {key for key in keys if key in self._values or key in self._locked}
         self._locked.update(keys)
         await self._wait_in_lane(keys, wait)
@@ -405,7 +408,7 @@ class Txn(Reader):
             number = next(self.cluster.lane_numbers) % _LANES
             name = b"%d %d" % (number, hash(tuple(keys)))
             self._lane = Turn(self.cluster.lanes, {name})
-            await self._lane.wait(self.runtime, min(seconds, end_of_limits() - time.monotonic()))
+            await self._lane.wait(self.runtime, seconds)
 
     def _leave_lane(self) -> None:
         if self._lane is not None:

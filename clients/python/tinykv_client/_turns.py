@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Set
 from ._interrupts import Flag
 from ._runtime import Runtime
 
-# A turn waits this long for those that only read its keys, so a slow reader stops no writer.
+# Readers and writers of a key wait this long for each other, so a slow one does not stop the other.
 _READERS_SECONDS = 0.5
 
 
@@ -80,9 +80,10 @@ class Turns:
         return leading
 
     def _is_first_at(self, key: bytes, turn: Turn) -> bool:
-        if key in turn.written and not turn.passes_readers:
-            return self._up_to_writer(key) == [turn]
-        return turn in self._up_to_writer(key)
+        leading = self._up_to_writer(key)
+        if turn.passes_readers:
+            return key not in turn.written or turn in leading
+        return leading == [turn] if key in turn.written else turn in leading
 
     def _start_if_first(self, turn: Turn) -> None:
         if all(self._is_first_at(key, turn) for key in turn.keys):
