@@ -153,6 +153,15 @@ TEST_F(ClusterClient, SaysWhetherAFailedWriteMayBeDone) {
   EXPECT_TRUE(MayHaveBeenWritten(AfterOpenAttempt(not_swapped).status()));
 }
 
+TEST_F(ClusterClient, ARetryThatARestartedStoreRefusesIsUnavailable) {
+  absl::StatusOr<kvrpcpb::RawPutResponse> refused = kvrpcpb::RawPutResponse();
+  refused->set_error("this store has no record of that time");
+  refused->set_refusal(kvrpcpb::WrongState);
+  const absl::Status status = RawWriteStatusOf(AfterOpenAttempt(refused));
+  EXPECT_TRUE(absl::IsUnavailable(status)) << status;
+  EXPECT_TRUE(MayHaveBeenWritten(status));
+}
+
 TEST_F(ClusterClient, DoesWithoutAStoreThatIsDead) {
   Lead(1);
   const std::string all = All();

@@ -37,7 +37,10 @@ bool MayBeTooLarge(const absl::Status& status) {
 absl::Status WriteUnknown(const absl::Status& error) {
   std::string text(MessageOf(error));
   if (!text.ends_with(kUnknownWriteText)) text += kUnknownWriteText;  // A store may have said it.
-  absl::Status marked = WithMessage(error, text);
+  // A store refuses a retry in this way if it cannot tell whether the write is done. The cause is a
+  // failure of a store, so callers must get the same code as after other failures.
+  const bool is_after_failure = RefusalKind(error) == kvrpcpb::WrongState;
+  absl::Status marked = is_after_failure ? Unavailable(text) : WithMessage(error, text);
   marked.SetPayload(kWriteUnknown, absl::Cord("1"));
   return marked;
 }
