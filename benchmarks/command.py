@@ -30,8 +30,7 @@ Builds a benchmark and runs it. WHAT is
              and another build of TinyKV, without and with a network delay; the cost of TLS
   overload   the rate and the latency with up to 50 times too many clients, next to PostgreSQL;
              a spike, a hot counter and costly scans, in C++ and in Python
-  stores     the rate of a cluster that grows from 3 to 12 stores under load, each of them with an
-             equal share of a processor
+  stores     the rate of 3 to 12 stores, next to independent clusters, and while stores are added
   ycsb       workloads A to F of go-ycsb, with raw requests and with transactions
   python     transactions of our client for Python, next to tikv-client from PyPI; with
              --against postgres, its processor time next to that of psycopg

@@ -16,28 +16,24 @@ from tests.clients.driver import Driver
 from tests.harness import NODES, Cluster, pids_of
 from .apps.job import GENERATOR
 from .loading import write_records
-from .scale import verdict
 from .usage import peak_memory_bytes
 
 ROWS = 100_000
 CLIENTS = 64
 LOGICAL_BITS = 18
-LAG_SECONDS_MAX = 5
 # For this long after its start, a stream makes the stores read all versions.
 SETTLING_SECONDS = 8
 
 
 @dataclass(frozen=True)
 class Row:
-    """A result and its target."""
+    """A result."""
 
     measurement: str
     value: float
-    target: float  # The value must not be greater.
 
     def __str__(self) -> str:
-        judged = f"at most {self.target:g}: {verdict(self.value <= self.target)}"
-        return f"{self.measurement:<48} {self.value:7.3g}  {judged}"
+        return f"{self.measurement:<48} {self.value:7.3g}"
 
 
 @dataclass(frozen=True)
@@ -106,7 +102,7 @@ class Subject:
 
 
 def measure(programs: Path, folder: Path, sizes: Sizes) -> list[Row]:
-    """Returns the results with their targets."""
+    """Returns the results."""
     rows = []
     for part in (under_load, with_backlog, with_regions):
         with contextlib.ExitStack() as stack:
@@ -134,8 +130,8 @@ def under_load(
             lags.append(lag)
             step.result(f"{usual * 1e6:.0f} us for a commit, and {cost * 1e6:.0f} with the backup")
     return [
-        Row("seconds behind under the load rows", max(lags), LAG_SECONDS_MAX),
-        Row("times the stores' processor time for a commit", statistics.median(ratios), 1.1),
+        Row("seconds behind under the load rows", max(lags)),
+        Row("times the stores' processor time for a commit", statistics.median(ratios)),
     ]
 
 
@@ -153,7 +149,7 @@ def with_backlog(
             with subject.following() as pid:
                 peaks.append(peak_memory_bytes(pid))
             step.result(f"{peaks[-1] / 1e6:.0f} MB")
-    return [Row("times the memory for ten times the backlog", peaks[1] / peaks[0], 1.2)]
+    return [Row("times the memory for ten times the backlog", peaks[1] / peaks[0])]
 
 
 def with_regions(
@@ -181,4 +177,4 @@ def with_regions(
             time.sleep(sizes.seconds)
             used = sum(map(processor_seconds, stores)) - before
         step.result(f"without writes, the stores use {used / sizes.seconds:.2f} processors")
-    return [Row(f"seconds behind with {sizes.regions:,} regions", lag, LAG_SECONDS_MAX)]
+    return [Row(f"seconds behind with {sizes.regions:,} regions", lag)]

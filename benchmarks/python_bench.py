@@ -19,7 +19,6 @@ from tests.harness import PROGRAMS, find_programs, temporary_folder
 from .apps import peers
 from .apps.job import POSTGRES
 from .flags import parse_with_shared_flags, write_json
-from .scale import verdict
 
 PEER = "tikv-client"
 
@@ -27,10 +26,9 @@ PEER = "tikv-client"
 WORKLOADS = [(kind, in_flight) for kind in ("increment", "read") for in_flight in (1, 64)]
 
 LARGE_KEYS = 400_000
-LARGE_SECONDS_MAX = 60
 
-HEADER = f"workload      {own_client.NAME}/s  {PEER}/s  ratio  at least 1"
-ROW = "{workload:<12}  {ops_per_second:15.0f}  {peer_ops_per_second:13.0f}  {ratio:5.2f}  {verdict}"
+HEADER = f"workload      {own_client.NAME}/s  {PEER}/s  ratio"
+ROW = "{workload:<12}  {ops_per_second:15.0f}  {peer_ops_per_second:13.0f}  {ratio:5.2f}"
 
 PSYCOPG = "psycopg"
 PSYCOPG_REQUIREMENT = "psycopg[binary]==3.3.11"
@@ -113,8 +111,7 @@ def compare_rates(workspace: Workspace, programs: Path, options: argparse.Namesp
             rows.append(summary("{}-{}".format(*workload), rounds))
         seconds = measure(own_client.NAME, "large", LARGE_KEYS)
     say("\n".join([HEADER, *map(ROW.format_map, rows)]))
-    target = f"at most {LARGE_SECONDS_MAX} s: {verdict(seconds <= LARGE_SECONDS_MAX)}"
-    say(f"one transaction of {LARGE_KEYS:,} keys took {seconds:.1f} s; {target}")
+    say(f"one transaction of {LARGE_KEYS:,} keys took {seconds:.1f} s")
     return [*rows, {"workload": "large", "keys": LARGE_KEYS, "seconds": seconds}]
 
 
@@ -154,7 +151,6 @@ def summary(workload: str, rounds: Sequence[Sequence[float]]) -> Row:
         "ops_per_second": statistics.median(own for own, _ in rounds),
         "peer_ops_per_second": statistics.median(peer for _, peer in rounds),
         "ratio": ratio,
-        "verdict": verdict(ratio >= 1),
     }
 
 

@@ -15,9 +15,6 @@ from . import continuous
 from .apps.job import GENERATOR
 from .flags import parse_with_shared_flags, write_json
 from .loading import Row, new_cluster, write_records
-from .scale import verdict
-
-TARGET_RATIO = 10
 
 
 def parse(words: Sequence[str]) -> argparse.Namespace:
@@ -25,7 +22,7 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     parser = Parser(
         prog="./tinykv bench restore",
         description="Measures load, backup and restore with a scheduler and three stores. "
-        "The target is for 10,000,000 records. Then measures a continuous backup.",
+        "Then measures a continuous backup.",
     )
     parser.add_argument("--only", choices=("full", "continuous"), help="measure only these backups")
     numbers = (
@@ -42,33 +39,32 @@ def bench(workspace: Workspace, words: Sequence[str]) -> int:
     options = parse(words)
     needed = PROGRAMS if options.only == "full" else (*PROGRAMS, GENERATOR)
     programs = find_programs(workspace, options.programs, needed)
-    rows, targets = [], []
+    rows, followed = [], []
     with contextlib.ExitStack() as stack:
         folder = temporary_folder(workspace.state, stack)
         if options.only != "continuous":
             rows = measure(programs, folder, options.records)
         if options.only != "full":
             sizes = (options.records, options.regions, options.rounds, options.seconds)
-            targets = continuous.measure(programs, folder, continuous.Sizes(*sizes))
+            followed = continuous.measure(programs, folder, continuous.Sizes(*sizes))
     if rows:
         print_rows(rows)
-    for target in targets:
-        say(str(target))
-    write_json(options.json, rows=list(map(asdict, rows)), continuous=list(map(asdict, targets)))
+    for row in followed:
+        say(str(row))
+    write_json(options.json, rows=list(map(asdict, rows)), continuous=list(map(asdict, followed)))
     return 0
 
 
 def print_rows(rows: Sequence[Row]) -> None:
     """Prints the results of measure()."""
-    load, _, _, restore, _ = rows
+    load = rows[0]
     say(f"{'':<22} {'seconds':>8} {'records/s':>11} {'times load':>11} {'peak memory':>12}")
     for row in rows:
         say(
             f"{row.command:<22} {row.seconds:8.1f} {row.rate:11,.0f} {row.rate / load.rate:11.1f} "
             f"{row.peak_bytes / 1e6:9.0f} MB"
         )
-    judged = verdict(restore.rate >= TARGET_RATIO * load.rate)
-    say(f"the restored data is equal; restore at least {TARGET_RATIO} times load: {judged}")
+    say("the restored data is equal")
 
 
 def measure(programs: Path, folder: Path, records: int) -> list[Row]:

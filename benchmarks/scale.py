@@ -28,9 +28,7 @@ DELETED_RECORDS = 40_000
 DELETED_VALUE_BYTES = 4000
 KEEP_SECONDS = 10
 
-RATE_RATIO_MIN = 0.8
-SLOWEST_RATIO_MIN = 0.7
-WRITTEN_RATIO_MAX = 6
+# The wait for the disk space ends at this part of it, or after this time.
 SPACE_RATIO_MAX = 0.1
 SPACE_SECONDS_MAX = 300
 
@@ -63,7 +61,7 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     parser = Parser(
         prog="./tinykv bench scale",
         description="Loads a scheduler and three stores again and again. Then deletes all of "
-        "160 MB in another cluster. The targets are for the default numbers.",
+        "160 MB in another cluster.",
     )
     parser.add_argument("--memory", metavar="SIZE", help="memory_bytes of the stores, as 400MiB")
     parser.add_argument("--only", choices=["loads", "space"], help="measure only this")
@@ -173,11 +171,6 @@ def measure_space(client: Client, folder: Path) -> Space:
             time.sleep(1)
 
 
-def verdict(is_met: bool) -> str:
-    """Returns the word for a target."""
-    return "met" if is_met else "MISSED"
-
-
 def loads_table(loads: Sequence[Load]) -> str:
     """Returns a table of the loads."""
     lines = ["load  records/s  written/loaded  read p50 ms  read p99 ms  peak MiB  regions"]
@@ -192,30 +185,26 @@ def loads_table(loads: Sequence[Load]) -> str:
 
 
 def loads_text(loads: Sequence[Load]) -> str:
-    """Returns a table of the loads, and whether they meet the targets."""
+    """Returns a table of the loads, and compares them with the first."""
     rate = loads[-1].records_per_second / loads[0].records_per_second
     slowest = min(load.records_per_second for load in loads) / loads[0].records_per_second
     written = loads[-1].written_per_byte
     seconds = sum(load.store_seconds for load in loads)
     lines = [
         loads_table(loads),
-        f"the last load has {rate:.2f} of the rate of the first; at least {RATE_RATIO_MIN}: "
-        f"{verdict(rate >= RATE_RATIO_MIN)}",
-        f"a store writes {written:.1f} bytes for each of its bytes; at most {WRITTEN_RATIO_MAX}: "
-        f"{verdict(written <= WRITTEN_RATIO_MAX)}",
+        f"the last load has {rate:.2f} of the rate of the first",
+        f"a store writes {written:.1f} bytes for each of its bytes",
         f"flushes and compactions take {sum(load.engine_seconds for load in loads):.0f} of the "
         f"stores' {seconds:.0f} processor seconds",
-        f"the slowest load has {slowest:.2f} of the rate of the first; at least "
-        f"{SLOWEST_RATIO_MIN}: {verdict(slowest >= SLOWEST_RATIO_MIN)}",
+        f"the slowest load has {slowest:.2f} of the rate of the first",
     ]
     return "\n".join(lines)
 
 
 def space_text(space: Space) -> str:
-    """Returns whether the disk space meets the target."""
+    """Returns how much of the disk space is back."""
     ratio = space.after_bytes / space.before_bytes
     return (
         f"{space.seconds:.0f} s after the versions expire, the stores need {ratio:.2f} of their "
-        f"{space.before_bytes / 1e6:.0f} MB; at most {SPACE_RATIO_MAX} within "
-        f"{SPACE_SECONDS_MAX} s: {verdict(ratio <= SPACE_RATIO_MAX)}"
+        f"{space.before_bytes / 1e6:.0f} MB"
     )

@@ -57,7 +57,7 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
 
 
 def bench(workspace: Workspace, words: Sequence[str]) -> int:
-    """Runs the benchmark. A missed target does not fail it, but inconsistent data does."""
+    """Runs the benchmark. Inconsistent data fails it."""
     options = parse(words)
     if (options.concurrency or 0) > options.clients_max:
         raise UsageError(f"--concurrency must not exceed --clients-max {options.clients_max}")
@@ -88,7 +88,7 @@ def note(notes: list[str], text: str) -> None:
 
 def plan(workspace: Workspace, options: argparse.Namespace, notes: list[str]) -> Job:
     """Finds or builds all programs, and notes their versions."""
-    compared = {other for name in options.only for other in ROWS[name].targets}
+    compared = {other for name in options.only for other in ROWS[name].against}
     others, older_generator = {}, None
     if options.older:
         others[OLDER] = older = checked_folder("--older", options.older, PROGRAMS)

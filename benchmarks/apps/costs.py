@@ -14,6 +14,7 @@ COMMITS = "commits"
 PROCESSOR = "processor_us"
 BUSIEST = "busiest_server_us"
 OTHER_SERVERS = "other_servers_us"
+SWITCHES = "switches"  # of the clients and all servers
 
 # The field in the JSON file, the label and the format of each cost.
 COSTS = (
@@ -22,6 +23,7 @@ COSTS = (
     ("scheduler_us", "  scheduler", ",.0f"),
     (BUSIEST, "  busiest server", ",.0f"),
     (OTHER_SERVERS, "  other servers", ",.0f"),
+    (SWITCHES, "thread switches", ",.1f"),
     ("attempts", "attempts", ".2f"),
     ("requests", "requests to stores", ".2f"),
     ("raft_messages", "Raft messages", ".2f"),

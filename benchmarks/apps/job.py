@@ -1,4 +1,4 @@
-"""Lists the rows with their targets, and describes a run."""
+"""Lists the rows, and describes a run."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -15,39 +15,40 @@ RAW = "raw"  # app-bench's name for TinyKV without transactions
 OLDER = "older"
 SNAPSHOT = "snapshot"  # TinyKV with snapshot isolation
 PLAIN = "plain"  # TinyKV without TLS
-UNSPLIT = "unsplit"  # TinyKV with one region. Its target limits the ratio of the stores' time.
+UNSPLIT = "unsplit"  # TinyKV with one region
 
 
 @dataclass(frozen=True)
 class Row:
-    """A workload, and any target for the ratio to each system that it is compared with."""
+    """A workload, and the systems that it is compared with."""
 
     text: str
-    targets: Mapping[str, float | None]
+    against: Sequence[str]
     workload: str  # of app-bench
     clients: Sequence[int] = (1,)  # Each system gets the best of these, or of their neighbours.
     locks: bool = False  # TinyKV reads the keys that it changes with GetManyForUpdate().
     processes: int = 1  # The clients are divided among this many generators.
     warehouses: int | None = None  # replaces those of the job
+    slow_sync_ms: int = 0  # Each sync takes this much longer, once the data is loaded.
 
 
 ROWS = {
-    "row": Row("read, write and commit one row, one at a time", {POSTGRES: 1, ETCD: 2}, "rows"),
+    "row": Row("read, write and commit one row, one at a time", PEERS, "rows"),
     "rows": Row(
         "the same, each system at its best concurrency",
-        {POSTGRES: 4, ETCD: 3},
+        PEERS,
         "rows",
         (16, 64, 256, 1024),
     ),
     "orders": Row(
         "new orders and payments like TPC-C's, at the best concurrency",
-        dict.fromkeys(PEERS, 1),
+        PEERS,
         "orders",
         (4, 16, 64, 256),
     ),
     "scan": Row(
         "scans of 1,000 rows on one server, at the best concurrency",
-        {POSTGRES: 1.2},
+        (POSTGRES,),
         "scans",
         (1, 4, 16),
     ),
@@ -55,7 +56,7 @@ ROWS = {
 SERIALIZABLE_ROWS = {
     f"{name}-serializable": Row(
         f"like {name}, but {OURS} and {POSTGRES} are serializable",
-        {SNAPSHOT: 0.8, POSTGRES: None},
+        (SNAPSHOT, POSTGRES),
         ROWS[name].workload,
         ROWS[name].clients,
     )
@@ -73,11 +74,11 @@ def with_locks(name: str, row: Row) -> dict[str, Row]:
 
 
 def like(name: str, difference: str) -> Row:
-    """Returns a copy of a row that is compared only with PostgreSQL, and has no target."""
-    return replace(ROWS[name], text=f"like {name}, but {difference}", targets={POSTGRES: None})
+    """Returns a copy of a row that is compared only with PostgreSQL."""
+    return replace(ROWS[name], text=f"like {name}, but {difference}", against=(POSTGRES,))
 
 
-CONTENDED = Row("64 clients move money between 8 accounts", {POSTGRES: None}, "accounts", (64,))
+CONTENDED = Row("64 clients move money between 8 accounts", (POSTGRES,), "accounts", (64,))
 IN_PROCESSES = f"the clients are in {PROCESSES} processes"
 
 WAREHOUSE_ROWS = {
@@ -91,31 +92,38 @@ CLIENT_ROWS = {
         "contended-processes",
         replace(CONTENDED, text=f"like contended, but {IN_PROCESSES}", processes=PROCESSES),
     ),
-    "counter": Row("64 clients add 1 to the same counter", {POSTGRES: None}, "counter", (64,)),
+    "counter": Row("64 clients add 1 to the same counter", (POSTGRES,), "counter", (64,)),
 }
 ROWS |= WAREHOUSE_ROWS | SERIALIZABLE_ROWS | CLIENT_ROWS
 REGION_ROWS = with_locks(
     "orders-regions",
     replace(like("orders", f"split by warehouse into {REGIONS} regions"), workload="warehouses"),
 )
-SLOW_SYNC_ROWS = {
-    f"{name}-slow-sync": like(name, "each sync takes 1 ms longer")
+LEADER_ROWS = {
+    "leaders-slow-sync": replace(
+        like("rows", "with 32 clients, a leader on each store, and syncs of 200 ms"),
+        clients=(32,),
+        slow_sync_ms=200,
+    )
+}
+SLOW_SYNC_ROWS = LEADER_ROWS | {
+    f"{name}-slow-sync": replace(like(name, "each sync takes 1 ms longer"), slow_sync_ms=1)
     for name in ("row", "orders-locked")
 }
 TABLE_ROWS = {
     "orders-tables": Row(
         "like orders, but with 32 clients, and split at its tables into 4 regions",
-        {UNSPLIT: 2.5},
+        (UNSPLIT,),
         "orders",
         (32,),
     )
 }
 RAW_ROWS = {
-    f"raw-{name}": Row(f"raw {name}, at the best concurrency", {ETCD: None}, name, (16, 128))
+    f"raw-{name}": Row(f"raw {name}, at the best concurrency", (ETCD,), name, (16, 128))
     for name in ("puts", "gets")
 }
 TLS_ROWS = {
-    f"{name}-tls": replace(like(name, "with mutual TLS and roles"), targets={PLAIN: None})
+    f"{name}-tls": replace(like(name, "with mutual TLS and roles"), against=(PLAIN,))
     for name in ("row", "rows")
 }
 ROWS |= REGION_ROWS | TABLE_ROWS | SLOW_SYNC_ROWS | RAW_ROWS | TLS_ROWS

@@ -1,4 +1,4 @@
-"""Turns the rounds into medians, quartiles, ratios and verdicts, and prints them."""
+"""Turns the rounds into medians, quartiles and ratios, and prints them."""
 
 import math
 import statistics
@@ -6,9 +6,8 @@ from collections.abc import Sequence
 from dataclasses import fields
 from typing import Any
 
-from ..scale import verdict
 from . import costs
-from .job import OLDER, OURS, ROWS, SLOW_SYNC_ROWS, UNSPLIT, Result, Sample
+from .job import OLDER, OURS, ROWS, Result, Sample
 
 Line = dict[str, Any]
 
@@ -47,7 +46,7 @@ server ratio: the same without the clients and the scheduler
 
 
 def lines_of(result: Result) -> list[Line]:
-    """Returns one line for us, and one for each target, even if its system was not measured."""
+    """Returns one line for us, and one for each other system, even if it was not measured."""
     row = ROWS[result.row]
     common = {"workload": result.row, "delay_ms": result.delay_ms}
     ours = result.samples[OURS]
@@ -56,11 +55,8 @@ def lines_of(result: Result) -> list[Line]:
         lines[0]["rounds"] = len(ours)
     if result.sync_ms is not None:
         lines[0]["sync_ms"] = result.sync_ms
-    targets = dict(row.targets)
-    if OLDER in result.samples:
-        targets.setdefault(OLDER, None)
-    for other, target in targets.items():
-        line: Line = {**common, "subject": other, "target": target, "verdict": "not measured"}
+    for other in [*row.against, *({OLDER} & result.samples.keys())]:
+        line: Line = {**common, "subject": other}
         theirs = result.samples.get(other, [])
         if theirs:
             line |= summary(theirs) | cost_ratio("processor_ratio", ours, theirs, costs.PROCESSOR)
@@ -72,13 +68,8 @@ def lines_of(result: Result) -> list[Line]:
             for one, their in zip(ours, theirs, strict=False)
             if their.ops_per_second
         ]:
-            ratio = statistics.median(ratios)
-            line |= {"ratio": ratio, "round_ratios": ratios, "verdict": "no target"}
+            line |= {"ratio": statistics.median(ratios), "round_ratios": ratios}
             line |= quartiles("ratio", ratios) | interval("ratio", ratios)
-            if target is not None and other == UNSPLIT:
-                line["verdict"] = verdict(line.get("server_ratio", math.inf) <= target)
-            elif target is not None:
-                line["verdict"] = verdict(ratio >= target)
         lines.append(line)
     return lines
 
@@ -126,18 +117,20 @@ def interval(name: str, values: Sequence[float]) -> Line:
 
 
 def sync_times(results: Sequence[Result]) -> list[str]:
-    """Returns a sentence with the time of a sync, and another if some rows had slow syncs."""
-    times: dict[str, list[float]] = {}
+    """Returns a sentence with the time of a sync, and another for each kind of slow syncs."""
+    times: dict[int, list[float]] = {}
     for result in results:
         if result.sync_ms is not None:
-            kind = "slow sync" if result.row in SLOW_SYNC_ROWS else "sync"
-            times.setdefault(kind, []).append(result.sync_ms)
-    return [f"a {kind} takes {statistics.median(own):.3f} ms" for kind, own in times.items()]
+            times.setdefault(ROWS[result.row].slow_sync_ms, []).append(result.sync_ms)
+    return [
+        f"a {'slow sync' if added else 'sync'} takes {statistics.median(own):.3f} ms"
+        for added, own in times.items()
+    ]
 
 
 def table(results: Sequence[Result]) -> str:
     """Returns the results of one network."""
-    text = ["  ".join([f"{'':10}", *(title for title, _, _ in COLUMNS), "target"])]
+    text = ["  ".join([f"{'':10}", *(title for title, _, _ in COLUMNS)])]
     for result in results:
         row = ROWS[result.row]
         text.append(f"{result.row}: {row.text} (regions: {result.regions})")
@@ -145,11 +138,8 @@ def table(results: Sequence[Result]) -> str:
             cells = [f"  {line['subject']:8}"]
             for title, field, form in COLUMNS:
                 cells.append((format(line[field], form) if field in line else "").rjust(len(title)))
-            if line.get("target") is not None:
-                bound = "server ratio at most" if line["subject"] == UNSPLIT else "at least"
-                cells.append(f"{bound} {line['target']}: {line['verdict']}")
-            else:
-                cells.append(line.get("verdict", ""))
+            if "ops_per_second" not in line:
+                cells.append("not measured")
             text.append("  ".join(cells).rstrip())
     return "\n".join(text)
 

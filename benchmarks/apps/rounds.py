@@ -4,7 +4,7 @@ import itertools
 import math
 import statistics
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager, ExitStack, nullcontext
+from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
@@ -13,9 +13,10 @@ from tinykv.cluster import plans
 from tinykv.console import Step, say
 
 from tests.clients.arena import Arena
-from tests.harness import Cluster, pids_of, temporary_folder
+from tests.harness import NODES, Cluster, pids_of, temporary_folder
 from . import peers, report, syncs
 from .job import (
+    LEADER_ROWS,
     OLDER,
     OURS,
     PEERS,
@@ -48,6 +49,7 @@ TABLE_BOUNDARIES = ("05", "06", "08")
 # Without --rounds, a row runs until each ratio is known to within this fraction.
 PRECISION = 0.05
 ROUNDS_MIN, ROUNDS_MAX = 12, 120
+SLOW_SYNCS_PER_ROUND = 30  # at least
 
 
 def best_clients(ladder: Sequence[int], most: int, rate: Callable[[int], float]) -> int:
@@ -110,6 +112,20 @@ def warehouse_boundaries(warehouses: int) -> list[str]:
     return [f"{0x4000 + warehouse:x}" for warehouse in sorted(firsts)[1:]]
 
 
+@contextmanager
+def leaders_spread(clusters: Mapping[str, Cluster]) -> Iterator[None]:
+    """Waits until each store leads a region, and says afterwards whether this has changed."""
+
+    def is_spread(cluster: Cluster) -> bool:
+        return len({region["leader"] for region in cluster.ctl.regions()} - {0}) == NODES
+
+    for cluster in clusters.values():
+        cluster.ctl.until("each store leads a region", partial(is_spread, cluster))
+    yield
+    for build in (build for build, cluster in clusters.items() if not is_spread(cluster)):
+        say(f"after the last round, a store of {build} leads no region")
+
+
 @dataclass(frozen=True)
 class Rounds:
     """Measures the rows of a job in the network of this process."""
@@ -133,12 +149,9 @@ class Rounds:
         return results
 
     def _clusters(
-        self,
-        name: str,
-        folder: Path,
-        stack: ExitStack,
-        environment: Callable[[str], AbstractContextManager[object]] = nullcontext,
+        self, name: str, folder: Path, stack: ExitStack, slow: syncs.SlowSyncs | None = None
     ) -> Result:
+        environment = slow.preloaded if slow else nullcontext
         job = replace(self.job, warehouses=ROWS[name].warehouses or self.job.warehouses)
         if name in RAW_ROWS:  # The generator of release 1.2.0 has no raw keys.
             job = replace(job, older_generator=None)
@@ -147,6 +160,9 @@ class Rounds:
         boundaries = warehouse_boundaries(job.warehouses) if name in REGION_ROWS else []
         if name in TABLE_ROWS:
             builds[UNSPLIT], boundaries = job, list(TABLE_BOUNDARIES)
+            flags += NO_SPLITS_BY_LOAD
+        if name in LEADER_ROWS:
+            boundaries = [f"{part * job.keys // NODES:016x}" for part in range(1, NODES)]
             flags += NO_SPLITS_BY_LOAD
         if name in TLS_ROWS:
             builds = {OURS: job, PLAIN: job}
@@ -158,16 +174,18 @@ class Rounds:
                     arena.split(key)
                 arenas[build] = arena
                 subjects[build] = under_load(own, arena, stack, RAW if name in RAW_ROWS else OURS)
-        for peer in (peer for peer in PEERS if peer in job.others and peer in ROWS[name].targets):
+        for peer in (peer for peer in PEERS if peer in job.others and peer in ROWS[name].against):
             with Step(f"starting {peer}"), environment(peer):
                 servers = peers.start(peer, job.others[peer], folder, stack, job.clients_max)
                 subjects[peer] = Subject(job, peer, servers, folder, stack)
-        return self._row(name, subjects, lambda: len(arenas[OURS].ctl.regions()))
+        spread = leaders_spread(arenas if name in LEADER_ROWS else {})
+        conditions = (spread, slow.slowed()) if slow else ()
+        return self._row(name, subjects, lambda: len(arenas[OURS].ctl.regions()), *conditions)
 
     def _slow_syncs(self, name: str, folder: Path, stack: ExitStack) -> Result:
-        slow = syncs.SlowSyncs(folder)
+        slow = syncs.SlowSyncs(folder, ROWS[name].slow_sync_ms)
         sync_ms = syncs.sync_ms(folder, slow.library)
-        result = self._clusters(name, folder, stack, slow.preloaded)
+        result = self._clusters(name, folder, stack, slow)
         for system, samples in result.samples.items():
             # Two servers sync each commit, and only commits of different clients share a sync.
             commits = self.job.seconds * sum(one.ops_per_second / one.clients for one in samples)
@@ -188,14 +206,20 @@ class Rounds:
         return self._row(name, subjects, lambda: 1)
 
     def _row(
-        self, name: str, subjects: Mapping[str, Subject], regions: Callable[[], int]
+        self,
+        name: str,
+        subjects: Mapping[str, Subject],
+        regions: Callable[[], int],
+        *conditions: AbstractContextManager[None],
     ) -> Result:
-        """Loads the data of a row, measures it, and checks the data."""
+        """Loads the data of a row, measures it under some conditions, and checks the data."""
         workload = ROWS[name].workload
         with Step(f"loading the data of {name}"):
             for subject in subjects.values():
                 subject.load(workload)
-        with Step(f"measuring {name}") as step:
+        with Step(f"measuring {name}") as step, ExitStack() as measuring:
+            for condition in conditions:
+                measuring.enter_context(condition)
             samples = self._samples(name, subjects)
             rates = {
                 key: statistics.median(one.ops_per_second for one in own)
@@ -211,6 +235,7 @@ class Rounds:
 
     def _samples(self, name: str, subjects: Mapping[str, Subject]) -> dict[str, list[Sample]]:
         row, job = ROWS[name], self.job
+        seconds = max(job.seconds, SLOW_SYNCS_PER_ROUND * row.slow_sync_ms / 1000)
         ladder = (job.concurrency,) if job.concurrency and len(row.clients) > 1 else row.clients
         measures = {key: subject.measure for key, subject in subjects.items()}
         for subject in subjects.values():
@@ -221,7 +246,7 @@ class Rounds:
             measures[SNAPSHOT] = subjects[OURS].measure_at_snapshot_level
 
         def rate(key: str, clients: int) -> float:
-            return measures[key](row.workload, clients, job.seconds, ()).ops_per_second
+            return measures[key](row.workload, clients, seconds, ()).ops_per_second
 
         # The costs of a commit depend on the clients and on the age of the data. So both builds
         # run at each step of our search, and get the same number of clients.
@@ -234,7 +259,9 @@ class Rounds:
         for key in measures:
             if key not in best:
                 best[key] = best_clients(ladder, job.clients_max, partial(rate, key))
+        for key in measures if row.slow_sync_ms else ():
+            rate(key, best[key])  # The servers must first adapt their limits to the slow disk.
         samples: dict[str, list[Sample]] = {key: [] for key in measures}
         for key in turns(Result(name, self.delay_ms, samples, regions=0), job.rounds):
-            samples[key].append(measures[key](row.workload, best[key], job.seconds, self.relay))
+            samples[key].append(measures[key](row.workload, best[key], seconds, self.relay))
         return samples

@@ -14,8 +14,8 @@ from tinykv.workspace import Workspace
 
 from tests.harness import NODES, PROGRAMS, checked_folder, find_programs
 from ..flags import names, parse_with_shared_flags, write_json
-from . import quotas
-from .growth import Plan, grow
+from . import costs, growth, quotas
+from .growth import Plan
 from .job import ALL_PROGRAMS, GENERATOR, OLDER, OURS, Job
 from .report import Line
 
@@ -26,47 +26,45 @@ WORKLOADS = {
     "reads": ("reads", 64, "95 % reads and 5 % updates of rows with a Zipf distribution"),
     "scans": ("scans", 8, "scans of 1,000 rows"),
 }
-STORES = (3, 6, 9, 12)
+STORES = (3, 6, 12)
+KEYS_MAX, WAREHOUSES_MAX = 10_000_000, 1000  # of app-bench
 SERVERS_SHARE = 0.65  # of the machine; the rest is for the clients
 NUMBERS = (
-    ("--seconds", 30, 1, 3600, "duration of a step, whose last third is measured"),
-    ("--runs", 1, 1, 100, "number of runs; the tables show the median and the range"),
-    ("--idle-regions", 200, 0, 10_000, "regions without requests"),
-    ("--keys", 100_000, 1000, 10_000_000, "size of the table of rows, reads and scans"),
-    ("--warehouses", 96, 1, 1000, "warehouses of orders"),
+    ("--seconds", 30, 1, 3600, "duration of a round"),
+    ("--runs", 3, 1, 100, "number of runs; the tables show the median and the range"),
+    ("--idle-regions", 50, 0, 10_000, "regions without requests, for three stores"),
+    ("--keys", 100_000, 1000, KEYS_MAX, "rows of rows, reads and scans, for three stores"),
+    ("--warehouses", 96, 1, WAREHOUSES_MAX, "warehouses of orders, for three stores"),
 )
 # The field in the JSON file, the label and the format of each figure.
 FIGURES = (
     ("clients", "clients", ",.0f"),
     ("ops_per_second", "per second", ",.0f"),
-    ("ratio", "  divided by the first step", ".2f"),
+    ("ratio", "  divided by the first column", ".2f"),
+    ("control_ratio", "  divided by the control", ".2f"),
+    ("lowest", f"  lowest part in {growth.MEAN_SECONDS} s", ".2f"),
+    ("refused", "failed operations", ",.0f"),
+    ("pause_ms", "longest pause, ms", ",.0f"),
     ("p50_ms", "p50 ms", ",.0f"),
     ("p99_ms", "p99 ms", ",.0f"),
-    ("busiest_store_cores", "busiest store, processors", ".3f"),
-    ("busiest_store_us", "  µs for an operation", ",.0f"),
-    ("stores_cores", "all stores, processors", ".3f"),
-    ("stores_us", "  µs for an operation", ",.0f"),
+    ("busiest_cores", "busiest store, processors", ".3f"),
     ("scheduler_cores", "scheduler, processors", ".3f"),
-    ("scheduler_us", "  µs for an operation", ",.0f"),
-    ("generator_cores", "clients, processors", ".3f"),
-    ("attempts", "attempts for a commit", ".2f"),
     ("regions", "regions", ",.0f"),
     ("busy_regions", "  with the workload's keys", ",.0f"),
     ("leading_stores", "  stores that lead these", ",.0f"),
-    ("splits", "splits", ",.0f"),
     ("moves", "moves of peers and leaders", ",.0f"),
-    ("late_moves", "  in the last third", ",.0f"),
+    ("rest_seconds", "seconds until the last change", ".0f"),
+    ("late_changes", "changes while measured", ",.0f"),
     ("rise_seconds", "seconds until the rate rose", ".0f"),
-    ("pause_ms", "longest pause, ms", ",.0f"),
-    ("refused", "refused operations", ",.0f"),
+    *costs.COSTS,
 )
 
 
 def store_counts(text: str) -> list[int]:
     """Parses the value of --stores."""
     counts = list(map(whole_number("--stores", NODES, 100), text.split(",")))
-    if counts != sorted(counts):
-        raise UsageError(f"--stores {text}: the cluster cannot shrink")
+    if counts != sorted(set(counts)):
+        raise UsageError(f"--stores {text}: the numbers must rise")
     return counts
 
 
@@ -75,14 +73,15 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     texts = [f"  {name:7} {text} ({count})" for name, (_, count, text) in WORKLOADS.items()]
     parser = Parser(
         prog="./tinykv bench stores",
-        description="Adds stores to a cluster under load. Each server gets an equal share of a "
-        "processor\nif you may create cgroups.",
+        description="Measures clusters of several sizes at rest, independent clusters as a "
+        "control, and\nthe first cluster while stores are added. Each server gets an equal "
+        "share of a processor\nif you may create cgroups.",
         epilog="\n".join(["workloads, and their clients for each store:", *texts]),
     )
     add = parser.add_argument
     only = names("--only", WORKLOADS)
     add("--only", type=only, default=list(WORKLOADS), metavar="WORKLOADS", help="see below")
-    text = f"the stores in each step (default: {','.join(map(str, STORES))})"
+    text = f"the stores of each cluster (default: {','.join(map(str, STORES))})"
     add("--stores", type=store_counts, default=STORES, metavar="LIST", help=text)
     text = "clients for each store (default: see below)"
     add("--clients", type=whole_number("--clients", 1, 600), metavar="N", help=text)
@@ -91,7 +90,11 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     add("--share", type=whole_number("--share", 0, 6400), metavar="N", help=text)
     text = f"also measure the {', '.join(PROGRAMS)} in DIR, with our clients"
     add("--older", type=Path, metavar="DIR", help=text)
-    return parse_with_shared_flags(parser, NUMBERS, words)
+    options = parse_with_shared_flags(parser, NUMBERS, words)
+    for name, most in (("keys", KEYS_MAX), ("warehouses", WAREHOUSES_MAX)):
+        if getattr(options, name) > (limit := most * NODES // options.stores[-1]):
+            raise UsageError(f"with {options.stores[-1]} stores, --{name} can be at most {limit}")
+    return options
 
 
 def bench(workspace: Workspace, words: Sequence[str]) -> int:
@@ -110,9 +113,9 @@ def bench(workspace: Workspace, words: Sequence[str]) -> int:
             curves.setdefault((name, build), []).append(curve := [])
             try:
                 with Step(f"measuring {title}") as step:
-                    for line in grow(plan, workspace.state):
+                    for line in growth.run(plan, workspace.state):
                         curve.append(line)
-                        step.say(f"  {line['stores']} stores: {line['ops_per_second']:,.0f}/s")
+                        step.say(f"  {line['column']} stores: {line['ops_per_second']:,.0f}/s")
             except Failure as failure:
                 errors.append(f"{title} has failed: {failure}")
                 say(f"{errors[-1]}\n{failure.details}".rstrip())
@@ -145,11 +148,11 @@ def plan_of(
 
 
 def summary(runs: Sequence[Sequence[Line]]) -> list[Line]:
-    """Returns a line for each step, with the medians and ranges of the runs that got so far."""
+    """Returns a line for each column, with the medians and ranges of the runs that got so far."""
     lines = []
     for step in itertools.zip_longest(*runs):
         reached = [one for one in step if one]
-        line: Line = {"stores": reached[0]["stores"]}
+        line: Line = {"column": reached[0]["column"]}
         for field, _, _ in FIGURES:
             if values := [one[field] for one in reached if field in one]:
                 line[field] = statistics.median(values)
@@ -159,7 +162,7 @@ def summary(runs: Sequence[Sequence[Line]]) -> list[Line]:
 
 
 def table(lines: Sequence[Line]) -> list[str]:
-    """Returns a table with a column for each step."""
+    """Returns the table of a workload."""
 
     def cell(line: Line, field: str, form: str) -> str:
         if field not in line:
@@ -167,10 +170,11 @@ def table(lines: Sequence[Line]) -> list[str]:
         low, high = (format(end, form) for end in line[f"{field}_range"])
         return format(line[field], form) + ("" if low == high else f" ({low} to {high})")
 
-    rows = [["stores", *(str(line["stores"]) for line in lines)]]
+    rows = [["stores", *(line["column"] for line in lines)]]
     rows += [[label, *(cell(line, key, form) for line in lines)] for key, label, form in FIGURES]
+    rows.insert(len(rows) - len(costs.COSTS), ["for each operation:"])
     width = max((len(text) for row in rows for text in row[1:]), default=0) + 2
-    return [f"{label:28}" + "".join(text.rjust(width) for text in row) for label, *row in rows]
+    return [f"{label:30}" + "".join(text.rjust(width) for text in row) for label, *row in rows]
 
 
 def publish(

@@ -11,7 +11,7 @@ from tinykv.console import Failure
 
 from tests.clients.driver import CallFailed, Driver
 from tests.harness import WAIT_SECONDS_MAX, pids_of
-from ..usage import seconds_by_family
+from ..usage import seconds_by_family, switches_by_thread
 from . import costs
 from .job import Job, Row, Sample
 from .peers import Servers
@@ -19,6 +19,7 @@ from .peers import Servers
 # With many clients, the first operations take long to end.
 WARM_UP_MS = 200
 CLIENTS_PER_WARM_UP_MS = 2
+WARM_UP_SYNCS = 10  # if they are slow
 
 INTERVALS_PER_SECOND = 100  # in the timeline of app-bench
 PREPARE_POLL_SECONDS = 0.25
@@ -41,6 +42,7 @@ class Subject:
         self._stack = stack
         self._drivers = [self._start()]  # The first one also loads and checks the data.
         self._processes = 1
+        self._warm_up_ms = WARM_UP_MS
         self._servers = servers.pids
         self._cluster = servers.cluster  # Its metrics count the costs.
         deadline = time.monotonic() + WAIT_SECONDS_MAX
@@ -55,13 +57,15 @@ class Subject:
         generators = [driver.pid for driver in self._drivers]
         groups = (generators, self._servers, relay)
         counts = self._counts()  # The servers' work for this is outside of the measured time.
+        switches = switches_by_thread({*generators, *self._servers})
         before = seconds_by_family(itertools.chain(*groups))
         begin = time.monotonic()
-        warm_up_ms = WARM_UP_MS + clients // CLIENTS_PER_WARM_UP_MS
+        warm_up_ms = self._warm_up_ms + clients // CLIENTS_PER_WARM_UP_MS
         sample = self._run(warm_up_ms, workload, clients, seconds)
         elapsed = time.monotonic() - begin
         used = {pid: now - before[pid] for pid, now in seconds_by_family(before).items()}
         generator, servers, delay = (sum(used[pid] for pid in pids) / elapsed for pids in groups)
+        switches = switches_by_thread({*generators, *self._servers}) - switches
         schedulers = pids_of(self._cluster.schedulers) if self._cluster else []
         times = costs.processor_us(
             clients=[used[pid] for pid in generators],
@@ -74,7 +78,7 @@ class Subject:
             generator_cores=generator,
             server_cores=servers,
             delay_cores=delay,
-            totals={**sample.totals, **times, **counts},
+            totals={**sample.totals, **times, **counts, costs.SWITCHES: switches.total()},
         )
 
     def measure_at_snapshot_level(
@@ -99,6 +103,7 @@ class Subject:
             self._drivers.append(self._start(f"--seed={len(self._drivers) + 1}"))
         self._ask_all(self._drivers, ("locking", int(row.locks)))
         self._processes = row.processes
+        self._warm_up_ms = max(WARM_UP_MS, WARM_UP_SYNCS * row.slow_sync_ms)
 
     def check(self, workload: str) -> None:
         """Errors: Failure if the data is not what the commits of a workload must have left."""
@@ -129,11 +134,6 @@ class Subject:
     def timeline(self) -> list[int]:
         """Returns the operations in each interval of the last measurement and its warm-up."""
         return list(map(int, self._ask("timeline")))
-
-    @property
-    def pid(self) -> int:
-        """The id of the first generator's process."""
-        return self._drivers[0].pid
 
     def _start(self, *flags: str) -> Driver:
         driver = Driver([*self._command, *flags], self._log)

@@ -27,20 +27,21 @@ SOURCE = """
 #include <time.h>
 #include <unistd.h>
 
-static uint64_t* count = MAP_FAILED;
+static volatile struct { uint64_t count, is_fast; }* shared = MAP_FAILED;
 
-__attribute__((constructor)) static void map_count(void) {
-  const char* path = getenv("SLOW_SYNC_COUNT");
+__attribute__((constructor)) static void map_file(void) {
+  const char* path = getenv("SLOW_SYNC_FILE");
   if (path == NULL) return;
   int file = open(path, O_RDWR);
-  count = mmap(NULL, sizeof *count, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+  shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
   close(file);
 }
 
 static int slowly(long call, int file) {
-  struct timespec left = {0, 1000000};
+  if (shared != MAP_FAILED && shared->is_fast) return syscall(call, file);
+  struct timespec left = {MS / 1000, MS % 1000 * 1000000};
   while (nanosleep(&left, &left) != 0) continue;
-  if (count != MAP_FAILED) __atomic_fetch_add(count, 1, __ATOMIC_RELAXED);
+  if (shared != MAP_FAILED) __atomic_fetch_add(&shared->count, 1, __ATOMIC_RELAXED);
   return syscall(call, file);
 }
 
@@ -63,37 +64,51 @@ def sync_ms(folder: Path, library: Path | None = None) -> float:
 
 
 class SlowSyncs:
-    """A library that adds 1 ms to each sync, and counts the syncs of each system."""
+    """A library that adds some time to each sync, and counts the syncs of each system."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, added_ms: int) -> None:
         """Compiles the library in `folder`."""
         self.library = folder / "slow_syncs.so"
         source = self.library.with_suffix(".c")
         source.write_text(SOURCE)
-        output_of([COMPILER, "-O1", "-shared", "-fPIC", source, "-o", self.library])
+        output_of([COMPILER, f"-DMS={added_ms}", "-shared", "-fPIC", source, "-o", self.library])
         self.library.chmod(0o755)  # PostgreSQL may run as another user.
 
     @contextmanager
     def preloaded(self, system: str) -> Iterator[None]:
-        """Gives the library to the processes that start meanwhile."""
+        """Gives the library to the processes that start meanwhile. Their syncs are still fast."""
         file = self._count_file(system)
-        file.write_bytes(bytes(8))
+        file.write_bytes(bytes(8) + b"\1" * 8)
         file.chmod(0o666)
         before = dict(os.environ)
         libraries = f"{self.library} {before.get('LD_PRELOAD', '')}"
-        os.environ.update(LD_PRELOAD=libraries, SLOW_SYNC_COUNT=str(file))
+        os.environ.update(LD_PRELOAD=libraries, SLOW_SYNC_FILE=str(file))
         try:
             yield
         finally:
             os.environ.clear()
             os.environ.update(before)
 
+    @contextmanager
+    def slowed(self) -> Iterator[None]:
+        """Makes the syncs of all systems slow meanwhile."""
+        self._set_fast(False)
+        try:
+            yield
+        finally:
+            self._set_fast(True)
+
     def check(self, system: str, least: int) -> int:
         """Returns the number of a system's slow syncs. Errors: Failure if it is below `least`."""
-        count = int.from_bytes(self._count_file(system).read_bytes(), sys.byteorder)
+        count = int.from_bytes(self._count_file(system).read_bytes()[:8], sys.byteorder)
         if count < least:
             raise Failure(f"{system} has needed at least {least} syncs, but {count} were slow")
         return count
+
+    def _set_fast(self, is_fast: bool) -> None:
+        for path in self.library.parent.glob("*.syncs"):
+            with path.open("r+b") as file:
+                os.pwrite(file.fileno(), bytes([is_fast] * 8), 8)
 
     def _count_file(self, system: str) -> Path:
         return self.library.with_name(f"{system}.syncs")

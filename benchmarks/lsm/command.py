@@ -3,16 +3,14 @@
 from __future__ import annotations
 
 import contextlib
-import json
 import platform
 import signal
 import subprocess
 from collections.abc import Callable, Sequence
 from pathlib import Path
-from typing import Any
 
 from tinykv import build, setup
-from tinykv.console import Failure, UsageError, say
+from tinykv.console import Failure, UsageError
 from tinykv.packages import LEVELDB
 from tinykv.workspace import Workspace
 
@@ -22,10 +20,6 @@ from . import rocksdb
 PROGRAM = "lsm-bench"
 # CLI11 parses its flags. After a usage error, it exits with this status or more.
 USAGE_ERRORS = 100
-
-# With --large, these workloads should reach this multiple of RocksDB's rate.
-LARGE_RATIO_MIN = 1.3
-LARGE_WORKLOADS = {"fillrandom", "overwrite", "readrandom-1", "readmissing", "seekrandom", "readseq"}
 
 
 def bench(workspace: Workspace, words: Sequence[str]) -> int:
@@ -70,29 +64,7 @@ def measure(state: Path, program: Path, words: Sequence[str], call: Callable[[li
         flags += ["--peer", peers[name](state)]
     with contextlib.ExitStack() as stack:
         folder = temporary_folder(state, stack)
-        flags += ["--folder", str(folder)]
-        if "--large" not in words or "rocksdb" not in against:
-            return call([program, *words, *flags])
-        given = values_of("--json", words)
-        file = Path(given[0]) if given else folder / "rows.json"
-        status = call([program, *words, *flags, *([] if given else ["--json", str(file)])])
-        if status == 0:
-            for line in large_target(json.loads(file.read_text(encoding="utf-8"))["rows"]):
-                say(line)
-        return status
-
-
-def large_target(rows: Sequence[dict[str, Any]]) -> list[str]:
-    """Returns the lines that say whether the rates of --large meet their target."""
-    rates = [row for row in rows if row["subject"] == "rocksdb" and not row["lower_is_better"]]
-    rates = [row for row in rates if row["workload"] in LARGE_WORKLOADS]
-    misses = [
-        f"{row['ratio']:8.2f}  {row['workload']}, {row['measure']}"
-        for row in rates
-        if row["ratio"] < LARGE_RATIO_MIN
-    ]
-    statement = f"large workloads reach {LARGE_RATIO_MIN} times RocksDB's rate"
-    return [f"{statement}: {'MISSED' if misses else 'met'}", *misses] if rates else []
+        return call([program, *words, *flags, "--folder", str(folder)])
 
 
 # The flag --peer has the name of an engine, the file of its shared library, and its build.

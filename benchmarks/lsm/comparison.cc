@@ -31,22 +31,6 @@ std::string Left(const std::string& text, size_t width) {
   return text + std::string(width - std::min(width, text.size()), ' ');
 }
 
-// Target is a statement that should be true for several rows.
-struct Target {
-  std::string statement;
-  bool is_measured = false;
-  std::string misses = {};  // one line for each row for which it is false
-
-  void Check(const std::string& row, double value, bool is_met) {
-    is_measured = true;
-    if (!is_met) misses += Concat(Right(ValueText(value), 8), "  ", row, "\n");
-  }
-  std::string ToText() const {
-    if (!is_measured) return "";
-    return Concat(statement, misses.empty() ? ": met\n" : ": MISSED\n", misses);
-  }
-};
-
 }  // namespace
 
 std::optional<double> Comparison::Row::MedianOf(size_t subject) const {
@@ -123,24 +107,6 @@ std::string Comparison::ToJson() const {
     }
   }
   return nlohmann::ordered_json{{"subjects", subjects}, {"rows", rows}}.dump(2) + "\n";
-}
-
-std::string Comparison::ToTargets() const {
-  Target speed = {"no workload is slower than RocksDB"};
-  Target longest_put = {"the longest put takes at most 10 ms"};
-  Target memory = {"peak memory is at most 1.3 times RocksDB's"};
-  size_t rocksdb = 0;
-  while (rocksdb < subjects_.size() && subjects_[rocksdb].name != "rocksdb") ++rocksdb;
-  for (const Row& row : rows_) {
-    const std::string name = Concat(row.workload, ", ", row.measure);
-    const double value = *row.MedianOf(0);
-    if (row.measure == "longest put, ms") longest_put.Check(name, value, value <= 10);
-    if (rocksdb == subjects_.size() || row.values[rocksdb].empty()) continue;
-    const double ratio = *row.RatioTo(rocksdb);
-    if (!row.lower_is_better()) speed.Check(name, ratio, ratio >= 1);
-    if (row.measure == "peak memory, MiB") memory.Check(name, ratio, ratio <= 1.3);
-  }
-  return speed.ToText() + longest_put.ToText() + memory.ToText();
 }
 
 }  // namespace tinykv::bench

@@ -37,8 +37,6 @@ class Comparison {
 
   std::string ToTable() const;
   std::string ToJson() const;
-  // Returns one line for each target, which says whether it was met.
-  std::string ToTargets() const;
 
  private:
   // Row has all values of one measure: a list for each subject, with one value per round. If an

@@ -42,32 +42,5 @@ TEST(Comparison, SeparatesMeasuresOfWhichLessIsBetter) {
   EXPECT_GT(table.find("8.00"), table.find("lower is better")) << table;
 }
 
-TEST(Targets, AreMetAtExactlyTheirValue) {
-  Comparison comparison = NewComparison();
-  for (const size_t subject : {kTinyKv, kRocksDb}) {
-    comparison.Add(subject, {"fillseq", "puts/s", 1000});
-    comparison.Add(subject, {"fillseq", "longest put, ms", 10});
-    comparison.Add(subject, {"fillseq", "peak memory, MiB", subject == kTinyKv ? 130 : 100.0});
-  }
-  EXPECT_EQ(comparison.ToTargets(),
-            "no workload is slower than RocksDB: met\n"
-            "the longest put takes at most 10 ms: met\n"
-            "peak memory is at most 1.3 times RocksDB's: met\n");
-}
-
-TEST(Targets, NameEachMiss) {
-  Comparison comparison = NewComparison();
-  comparison.Add(kTinyKv, {"readseq", "records/s", 1000});
-  comparison.Add(kRocksDb, {"readseq", "records/s", 2000});
-  comparison.Add(kTinyKv, {"fillseq", "longest put, ms", 11});
-  EXPECT_EQ(comparison.ToTargets(),
-            "no workload is slower than RocksDB: MISSED\n"
-            "    0.50  readseq, records/s\n"
-            "the longest put takes at most 10 ms: MISSED\n"
-            "   11.00  fillseq, longest put, ms\n");
-}
-
-TEST(Targets, NeedMeasurements) { EXPECT_EQ(NewComparison().ToTargets(), ""); }
-
 }  // namespace
 }  // namespace tinykv::bench

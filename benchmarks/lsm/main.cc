@@ -28,7 +28,7 @@ namespace {
 struct Options {
   std::vector<std::string> against;
   std::vector<std::string> only;
-  size_t rounds = 3;
+  size_t rounds = 5;
   uint64_t records = 2'000'000;
   double seconds_per_workload = 2;
   bool is_large = false;
@@ -174,7 +174,6 @@ absl::Status Main(const std::vector<std::string>& command, const Options& option
   Comparison comparison(subjects);
   TKV_RETURN_IF_ERROR(RunRounds(command, options, subjects, comparison));
   std::fputs(comparison.ToTable().c_str(), stdout);
-  std::fputs(comparison.ToTargets().c_str(), stdout);
   if (options.json_file.empty()) return absl::OkStatus();
   std::ofstream file(options.json_file);
   return file << comparison.ToJson() << std::flush ? absl::OkStatus()

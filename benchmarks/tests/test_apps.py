@@ -4,10 +4,12 @@ import contextlib
 import io
 import os
 import random
+import time
 import unittest
 from collections import Counter
 from unittest import mock
 
+from benchmarks import usage
 from benchmarks.apps import command, costs, delay, report, rounds, syncs, table
 from benchmarks.apps.job import ALL_PROGRAMS, GENERATOR, OLDER, PEERS, Result, Sample
 from tests.tools.helpers import ScratchTest
@@ -85,6 +87,12 @@ tinykv_transport_writes_total 0
         kinds |= {"busiest_server_us": 32e6, "other_servers_us": 24e6}
         self.assertEqual(times, {"processor_us": 63e6, **kinds})
 
+    def test_sleeping_switches_the_thread(self):
+        before = usage.switches_by_thread([os.getpid()])
+        for _ in range(5):
+            time.sleep(0.01)
+        self.assertGreater((usage.switches_by_thread([os.getpid()]) - before).total(), 0)
+
     def test_a_cost_of_one_round_is_shared_by_all_commits(self):
         totals = [{"commits": 10, "syncs": syncs} for syncs in (0, 0, 60)]
         self.assertEqual(costs.per_commit(totals), {"syncs": 2})
@@ -98,40 +106,38 @@ class ReportTest(unittest.TestCase):
         table = report.table([Result("rows", 0, samples, 1)])
         ours, postgres, etcd = table.split("\n")[2:]
         self.assertEqual(ours.split(), ["tinykv", "64", "800"])
-        self.assertRegex(postgres, r"postgres +64 +100 +4\.00 +at least 4: met$")
-        self.assertRegex(etcd, r"etcd +64 +800 +0\.50 +at least 3: MISSED$")
+        self.assertRegex(postgres, r"postgres +64 +100 +4\.00$")
+        self.assertRegex(etcd, r"etcd +64 +800 +0\.50$")
         del samples["etcd"]
         table = report.table([Result("rows", 0, samples, 1)])
-        self.assertRegex(table, r"etcd +at least 3: not measured$")
+        self.assertRegex(table, r"etcd +not measured$")
 
-    def test_the_serializable_level_has_a_target_only_against_our_other_level(self):
+    def test_the_serializable_level_is_also_compared_with_our_other_level(self):
         rates = {"tinykv": 70, "snapshot": 100, "postgres": 35}
         samples = {name: [Sample(4, rate)] for name, rate in rates.items()}
         table = report.table([Result("orders-serializable", 0, samples, 1)])
-        self.assertRegex(table, r"snapshot +4 +100 +0\.70 +at least 0.8: MISSED\n")
-        self.assertRegex(table, r"postgres +4 +35 +2\.00 +no target$")
+        self.assertRegex(table, r"snapshot +4 +100 +0\.70\n")
+        self.assertRegex(table, r"postgres +4 +35 +2\.00$")
 
     def test_the_busiest_servers_are_compared_beside_the_rates(self):
         def samples(rate, busiest):
             return [Sample(4, rate, totals={"commits": rate, "busiest_server_us": busiest})]
 
         result = Result("orders", 0, {"tinykv": samples(50, 100), "postgres": samples(100, 300)}, 1)
-        self.assertRegex(report.table([result]), r"postgres +4 +100 +0\.50 +1\.50  at least 1")
+        self.assertRegex(report.table([result]), r"postgres +4 +100 +0\.50 +1\.50\n")
 
-    def test_the_target_across_regions_is_for_the_time_of_all_stores(self):
+    def test_the_server_ratio_has_the_time_of_all_stores(self):
         def samples(others):
             totals = {"commits": 1, "busiest_server_us": 10, "other_servers_us": others}
             return [Sample(32, 100, totals=totals)]
 
-        for others, verdict in ((40, "met"), (41, "MISSED")):
-            both = {"tinykv": samples(others), "unsplit": samples(10)}
-            result = Result("orders-tables", 0, both, 4)
-            self.assertRegex(report.table([result]), f"server ratio at most 2.5: {verdict}$")
+        result = Result("orders-tables", 0, {"tinykv": samples(40), "unsplit": samples(10)}, 4)
+        self.assertEqual(report.lines_of(result)[1]["server_ratio"], 2.5)
 
     def test_a_peer_that_has_finished_nothing_is_not_beaten(self):
         samples = {"tinykv": [Sample(1, 5)], "postgres": [Sample(1, 0)]}
         _, postgres = report.lines_of(Result("scan", 0, samples, 1))
-        self.assertEqual(postgres["verdict"], "not measured")
+        self.assertNotIn("ratio", postgres)
 
     def test_the_interval_has_the_ranks_of_the_sign_test(self):
         self.assertEqual(report.interval("ratio", range(1, 6)), {})
@@ -189,12 +195,16 @@ class SetUpTest(ScratchTest):
         self.assertEqual(rounds.warehouse_boundaries(2), ["4002"])
 
     def test_only_processes_with_the_library_have_slow_syncs(self):
-        slow = syncs.SlowSyncs(self.root)
-        self.assertGreaterEqual(syncs.sync_ms(self.root, slow.library), 1)
+        slow = syncs.SlowSyncs(self.root, 3)
+        self.assertGreaterEqual(syncs.sync_ms(self.root, slow.library), 3)
         with slow.preloaded("system"):
             output_of(["sync", slow.library])
-            output_of(["sync", "--data", slow.library])
-        output_of(["sync", slow.library])
+            with slow.slowed():
+                output_of(["sync", slow.library])
+                output_of(["sync", "--data", slow.library])
+            output_of(["sync", slow.library])
+        with slow.slowed():
+            output_of(["sync", slow.library])
         self.assertEqual(slow.check("system", 2), 2)
         with self.assertRaisesRegex(Failure, "at least 3 syncs, but 2 were slow"):
             slow.check("system", 3)

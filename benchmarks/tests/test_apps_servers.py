@@ -171,6 +171,15 @@ class CommandTest(ServersTest):
         self.assertGreater(ours["per_commit"]["requests"], unsplit["per_commit"]["requests"])
         self.assertIn("server_ratio", unsplit)
 
+    def test_three_leaders_have_slow_syncs(self):
+        file = self.root / "rows.json"
+        words = [f"--programs={BIN}", f"--json={file}", "--delays=0", "--only=leaders-slow-sync"]
+        words += ["--against=none", "--keys=1000", "--rounds=1"]
+        self.assertEqual(command.bench(self.workspace, words), 0)
+        ours = json.loads(file.read_text())["rows"][0]
+        self.assertEqual(ours["regions"], 3)
+        self.assertGreaterEqual(ours["p50_ms"], 200)
+
     def test_both_builds_have_all_costs_and_read_from_tables(self):
         file = self.root / "rows.json"
         words = [f"--programs={BIN}", f"--older={BIN}", f"--json={file}", "--delays=0"]
@@ -181,5 +190,5 @@ class CommandTest(ServersTest):
             per_commit = lines[build]["per_commit"]
             self.assertEqual(list(per_commit), [name for name, _, _ in costs.COSTS])
             self.assertGreater(per_commit["attempts"], 1)  # Eight clients share one warehouse.
-            for name in {*costs.METRICS.values(), "processor_us"}:
+            for name in {*costs.METRICS.values(), "processor_us", "switches"}:
                 self.assertGreater(per_commit[name], 0, name)

@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import io
-import json
 import platform
 import zipfile
 from unittest import mock
@@ -57,26 +56,6 @@ class LsmTest(ScratchTest):
             with open(library, encoding="utf-8") as file:
                 self.assertEqual(file.read(), "a library")
             self.jar.unlink(missing_ok=True)
-
-    def test_large_workloads_have_a_target(self) -> None:
-        def call(command: list) -> int:
-            self.assertEqual(command.count("--json"), 1)
-            common = {"subject": "rocksdb", "measure": "puts/s", "lower_is_better": False}
-            rows = [
-                {**common, "workload": "fillrandom", "ratio": 1.3},
-                {**common, "workload": "overwrite", "ratio": 1.2},
-                {**common, "workload": "overwrite", "ratio": 1.0, "lower_is_better": True},
-                {**common, "workload": "readcold", "ratio": 1.0},
-            ]
-            with open(command[command.index("--json") + 1], "w", encoding="utf-8") as file:
-                json.dump({"rows": rows}, file)
-            return 0
-
-        for more in ([], ["--json", str(self.root / "own.json")]):
-            words = ["--large", "--against", "rocksdb", *more]
-            with contextlib.redirect_stdout(io.StringIO()) as printed:
-                self.assertEqual(lsm.measure(self.state, self.root / "lsm-bench", words, call), 0)
-            self.assertRegex(printed.getvalue(), r"1\.3 times .*: MISSED\n +1\.20  overwrite, puts/s\n$")
 
     def test_a_changed_jar_is_refused(self) -> None:
         self.patch(rocksdb, "SHA256", "0" * 64)

@@ -13,10 +13,10 @@ from tests.tools.helpers import ScratchTest
 class ScaleTest(ScratchTest):
     @unittest.skipUnless((BIN / "stage4-server").exists(), "needs ./tinykv build")
     def test_each_load_gets_a_row_and_no_data_remains(self):
-        file, state = self.root / "rows.json", self.root / "state"
+        file, state = self.root / "rows.json", self.workspace.state
         words = ["--records=1000", "--loads=2", "--only=loads", "--memory=400MiB", f"--json={file}"]
         with contextlib.redirect_stdout(io.StringIO()):
-            self.assertEqual(scale.bench(state, BIN / "stage4-server", scale.parse(words)), 0)
+            self.assertEqual(scale.bench(self.workspace, [f"--programs={BIN}", *words]), 0)
         _, last = json.loads(file.read_text())["rows"]
         self.assertGreater(last["peak_bytes"], 1 << 20)
         self.assertEqual(last["regions"], 1)
@@ -27,9 +27,4 @@ class ScaleTest(ScratchTest):
         loads = [scale.Load(rate, 5.0, 2.0, 1.0, 0.1, 0.2, 0, 37) for rate in (100, 69, 90)]
         text = scale.loads_text(loads)
         self.assertRegex(text, r"(?s) regions  stores' s  compactions' s\n.* 37 +2\.0 +1\.0\n")
-        self.assertRegex(text, r"slowest .* 0\.69 .*MISSED$")
-
-    def test_a_missed_target_is_named(self):
-        loads = [scale.Load(rate, 5.0, 2.0, 1.0, 0.1, 0.2, 0) for rate in (100, 70)]
-        self.assertRegex(scale.loads_text(loads), r"0\.70 of .*: MISSED\n.* 5\.0 bytes .*: met\n")
-        self.assertRegex(scale.space_text(scale.Space(1000, 200, 300)), r"0\.20 of .*: MISSED$")
+        self.assertRegex(text, r"slowest .* 0\.69 of the rate of the first$")

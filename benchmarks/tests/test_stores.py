@@ -21,21 +21,42 @@ class FiguresTest(unittest.TestCase):
         self.assertEqual(growth.course(timeline), {"rates": [90, 80], "pause_ms": 300})
 
     def test_a_single_fast_second_is_no_rise(self):
-        rates = [100, 250, 100, 100, 100, 190, 200, 200, 200]
+        rates = [100, 250, 100, 100, 100, 190, 200, 200, 200, 200]
         self.assertEqual(growth.rise_seconds(rates, old=100, new=200), 5)
+
+    def test_the_lowest_rate_is_a_mean_of_five_seconds(self):
+        timeline = [2] * 400 + [0] * 100 + [2] * 200 + [1] * 100 + [9] * 500
+        self.assertEqual(growth.course(timeline, usual_rate=200)["lowest"], 0.7)
+
+    def test_the_second_round_without_a_split_or_a_move_is_measured(self):
+        plan = growth.Plan(mock.Mock(seconds=30), "rows", [3], 1, 0, 0)
+        for moves, regions, expected in (
+            ([0, 4, 4, 4, 4, 4], [1, 1, 1, 2, 2, 2], (5, 5, 0, 90)),
+            (range(99), [1] * 99, (20, 20, 1, 600)),
+        ):
+            rounds = ({"ops_per_second": number, "refused": 1} for number in range(1, 99))
+            placements = [{"regions": count} for count in regions]
+            with (
+                mock.patch.object(growth, "moves_of", side_effect=moves),
+                mock.patch.object(growth, "placement", side_effect=placements),
+                mock.patch.object(growth, "measure_round", side_effect=rounds),
+            ):
+                line = growth.at_rest(plan, [])
+            names = ("ops_per_second", "refused", "late_changes", "rest_seconds")
+            self.assertEqual(tuple(map(line.get, names)), expected)
 
     def test_a_step_has_the_median_and_the_range_of_the_runs_that_reached_it(self):
         runs = [
-            [{"stores": 3, "ops_per_second": 10}, {"stores": 6, "ops_per_second": 25}],
-            [{"stores": 3, "ops_per_second": 40}],
-            [{"stores": 3, "ops_per_second": 20}],
+            [{"column": "3", "ops_per_second": 10}, {"column": "6", "ops_per_second": 25}],
+            [{"column": "3", "ops_per_second": 40}],
+            [{"column": "3", "ops_per_second": 20}],
             [],
         ]
         rows = [" ".join(row.split()) for row in stores.table(stores.summary(runs))]
         self.assertEqual(rows[:3], ["stores 3 6", "clients - -", "per second 20 (10 to 40) 25"])
 
-    def test_a_cluster_has_at_least_three_stores_and_never_shrinks(self):
-        for counts, message in (("6,3", "cannot shrink"), ("2,3", "from 3 to")):
+    def test_impossible_numbers_of_stores_are_refused(self):
+        for counts, message in (("6,3", "must rise"), ("2,3", "from 3 to"), ("60", "at most 50")):
             with self.assertRaisesRegex(UsageError, message):
                 stores.parse([f"--stores={counts}"])
 
@@ -82,14 +103,18 @@ class QuotasTest(ScratchTest):
 
 @unittest.skipUnless((BIN / GENERATOR).exists(), "needs ./tinykv build")
 class CommandTest(ScratchTest):
-    def test_each_step_gets_a_row_and_nothing_is_left(self):
+    def test_each_column_gets_a_row_and_nothing_is_left(self):
         file = self.root / "rows.json"
-        words = [f"--programs={BIN}", f"--json={file}", "--only=reads", "--stores=3,4"]
+        words = [f"--programs={BIN}", f"--json={file}", "--only=reads", "--stores=3,6"]
         words += ["--seconds=1", "--keys=1000", "--idle-regions=3", "--clients=2", "--share=50"]
+        words += ["--runs=1"]
         with contextlib.redirect_stdout(io.StringIO()) as output:
             self.assertEqual(stores.bench(self.workspace, words), 0, output.getvalue())
         rows = json.loads(file.read_text())["rows"]
-        self.assertEqual([(row["stores"], row["clients"]) for row in rows], [(3, 6), (4, 8)])
-        self.assertEqual((rows[0]["regions"], rows[0]["busy_regions"]), (4, 1))
-        self.assertEqual(len(rows[1]["runs"][0]["cores_by_store"]), 4)
+        columns = [("3", 6), ("3 to 6", 6), ("2 x 3", 12), ("6", 12)]
+        self.assertEqual([(row["column"], row["clients"]) for row in rows], columns)
+        self.assertEqual([row["regions"] - row["busy_regions"] for row in rows], [3, 3, 6, 6])
+        other, ours = rows[2:]
+        self.assertEqual(ours["control_ratio"], ours["ops_per_second"] / other["ops_per_second"])
+        self.assertGreater(ours["requests"], 0)
         self.assertEqual(list(self.workspace.state.iterdir()), [])
