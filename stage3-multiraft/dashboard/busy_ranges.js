@@ -40,7 +40,10 @@ export function showBusyRanges(place, past) {
     const now = range.requests.at(-1);
     const keys = element("b", "", keyRange(range));
     keys.title = keyRange(range);
-    const where = element("span", "dim", `Region ${range.region} on store ${range.store}`);
+    // The region of an earlier range may have been split, merged or moved since.
+    const ago = duration(ages[range.requests.findLastIndex((requests) => requests !== null)]);
+    const where = element("span", "dim",
+        now === null ? `busy until ${ago} ago` : `Region ${range.region} on store ${range.store}`);
     return element("div", "range", element("div", "keys", keys, where), stripOf(range, ages, max),
         now === null ? element("span", "dim", "earlier") : element("span", "", `${short(now)}/s`));
   });

@@ -8,6 +8,7 @@ const RIGHT = 80; // for the names of the lines
 const TOP = 10;
 const BOTTOM = 22; // for the times
 const NAME_HEIGHT = 14;
+const OVERHANG = 5; // A line reaches so far into a gap, or a short burst would be a speck.
 const NAMES_MAX = 8; // With more lines, only the highest and the lowest one have names.
 
 export function shape(tag, attributes, text = "") {
@@ -19,18 +20,12 @@ export function shape(tag, attributes, text = "") {
 
 // Returns the path of a line through all points. It has a gap where a value is missing.
 function pathOf(xs, ys) {
-  let pen = "M";
-  let path = "";
-  ys.forEach((y, i) => {
-    if (y === null) {
-      pen = "M";
-      return;
-    }
-    path += `${pen}${xs[i].toFixed(1)} ${y.toFixed(1)}`;
-    if (pen === "M") path += "h0"; // A single point becomes a dot.
-    pen = "L";
-  });
-  return path;
+  return ys.map((y, i) => {
+    if (y === null) return "";
+    const at = (shift) => `${(xs[i] + shift).toFixed(1)} ${y.toFixed(1)}`;
+    const start = i === 0 ? `M${at(0)}` : ys[i - 1] === null ? `M${at(-OVERHANG)}` : "";
+    return `${start}L${at(0)}${ys[i + 1] === null ? `L${at(OVERHANG)}` : ""}`;
+  }).join("");
 }
 
 // Returns a round number that is not below `value`. Its quarters are round, too.
@@ -140,10 +135,11 @@ export class LineChart {
   }
 }
 
-// Returns the names at the ends of the lines. They do not overlap.
+// Returns the names of the lines, at the height of their last values. They do not overlap.
 function namesOf(series, y, right) {
-  const ends = series.map(({name, colour, values}) => ({name, colour, at: y(values.at(-1))}));
-  let shown = ends.filter(({at}) => at !== null).sort((a, b) => a.at - b.at);
+  let shown = series.map(({name, colour, values}) => (
+      {name, colour, at: y(values.findLast((value) => value !== null) ?? 0)}));
+  shown.sort((a, b) => a.at - b.at);
   if (shown.length > NAMES_MAX) shown = [shown[0], shown.at(-1)];
   const room = HEIGHT - BOTTOM - (shown.length - 1) * NAME_HEIGHT;
   let lowest = -NAME_HEIGHT;

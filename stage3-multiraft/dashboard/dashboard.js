@@ -5,7 +5,9 @@ import {KeyMap} from "./key_map.js";
 import {Members} from "./members.js";
 import {showSpeed} from "./speed.js";
 import {showStores} from "./stores.js";
-import {bytes, count, counted, duration, element, operatorText, rate, short} from "./text.js";
+import {
+  bytes, count, counted, duration, element, operatorText, paragraph, rate, short, update,
+} from "./text.js";
 
 const INTERVAL = 2000; // ms
 const HISTORY_INTERVAL = 10_000; // ms
@@ -74,8 +76,7 @@ function showFindings(findings) {
   const shown = findings.slice(0, FINDINGS_MAX);
   const more = findings.length - shown.length;
   if (more > 0) shown.push({level: "note", text: `There are ${counted(more, "finding")} more.`});
-  at("findings").replaceChildren(
-      ...shown.map(({level, text}) => element("p", `finding ${level}`, text)));
+  update(at("findings"), shown.map(({level, text}) => paragraph(`finding ${level}`, text)));
 }
 
 // Shows that the rest of the page is old.
@@ -106,7 +107,7 @@ function show({cluster, age, ...answer}, load) {
     return showFindings([outage, ...reported.map(serverFinding)]);
   }
   showVerdict("", "follows");
-  at("findings").replaceChildren(members.follow());
+  update(at("findings"), [members.follow()]);
 }
 
 // ---- The cluster -------------------------------------------------------------------------------

@@ -101,20 +101,28 @@ function storeFinding(store, cluster) {
   return undefined;
 }
 
-function silenceFinding(store, {unavailable, replace_after_seconds: replaceAfter}) {
+// This is the rule of StoreTable::CanTake().
+function takesPeers(store) {
+  return store.state === "up" && answers(store) && !store.is_busy && fillOf(store) <= FILL_MAX;
+}
+
+function silenceFinding(store, cluster) {
   const silence = `Store ${store.id} has been silent for ${duration(store.silent_seconds)}.`;
   const peers = counted(store.peers, "peer");
   if (store.peers === 0) {
     const advice = `"tinykv-ctl store offline ${store.id}" removes it from the cluster.`;
     return {level: "note", text: `${silence} It has no peers. ${advice}`};
   }
+  const warning = (text) => ({level: "warn", text: `${silence} ${text}`});
   // A region without a quorum cannot get new peers.
-  if (unavailable > 0) return {level: "warn", text: `${silence} It has ${peers}.`};
-  if (store.state === "dead") {
-    return {level: "warn", text: `${silence} Its ${peers} are being replaced.`};
+  if (cluster.unavailable > 0) return warning(`It has ${peers}.`);
+  if (cluster.stores.filter(takesPeers).length + cluster.stores_left_out < cluster.replicas) {
+    return warning(`Too few other stores can take its ${peers}.`);
   }
-  const rest = duration(replaceAfter - store.silent_seconds);
-  return {level: "warn", text: `${silence} Its ${peers} will be replaced in ${rest}.`};
+  if (store.state === "dead") return warning(`The scheduler is replacing its ${peers}.`);
+  const rest = cluster.replace_after_seconds - store.silent_seconds;
+  if (rest <= 0) return warning(`It has ${peers}.`); // The scheduler suspects that it still runs.
+  return warning(`Its ${peers} will be replaced in ${duration(rest)}.`);
 }
 
 export function fillOf({disk_bytes: disk, free_bytes: free}) {

@@ -26,7 +26,8 @@ void History::Add(const scheduler::ClusterSummary& cluster, Duration now) {
     }
     point.lagging += store.regions.lagging;
     if (store.info.stats.store_id() == 0) continue;  // It has not reported to this scheduler yet.
-    point.stores[id] = {.leaders = store.regions.leaders, .bytes = store.info.stats.used_size()};
+    point.stores[id] = {.leaders = store.answers() ? store.regions.leaders : 0,
+                        .bytes = store.info.stats.used_size()};
   }
   points_.push_back(std::move(point));
   if (points_.size() > kPointsMax) points_.pop_front();

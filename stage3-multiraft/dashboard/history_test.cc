@@ -31,15 +31,18 @@ TEST(History, HasAPointEveryTenSeconds) {
   EXPECT_EQ(json["requests"], nlohmann::json({100, 100, 100}));
 }
 
-TEST(History, LeavesGapsWhereAStoreWasNotThere) {
+TEST(History, HasNoLeadersWhileAStoreIsMissingOrSilent) {
   History history;
   history.Add(ClusterLedBy(1, 5), seconds(0));
   history.Add(ClusterLedBy(4, 7), seconds(10));
   history.Add(ClusterLedBy(4, 8), seconds(20));
-  const nlohmann::json stores = history.ToJson(seconds(20))["stores"];
+  scheduler::ClusterSummary cluster = ClusterLedBy(4, 8);
+  cluster.stores[4].state = scheduler::StoreSummary::State::kSilent;
+  history.Add(cluster, seconds(30));
+  const nlohmann::json stores = history.ToJson(seconds(30))["stores"];
   ASSERT_EQ(stores.size(), 2u);
   EXPECT_EQ(stores[1]["id"], 4);
-  EXPECT_EQ(stores[1]["leaders"], nlohmann::json({nullptr, 7, 8}));
+  EXPECT_EQ(stores[1]["leaders"], nlohmann::json({nullptr, 7, 8, 0}));
 }
 
 TEST(History, BeginsWhenTheSchedulerKnowsTheCluster) {

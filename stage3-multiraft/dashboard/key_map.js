@@ -160,7 +160,8 @@ export class KeyMap {
     rows.push({text: `${count(range.requests_per_second)} accesses/s`});
     if (unavailable > 0) rows.push({colour: "bad", text: `${count(unavailable)} unavailable`});
     for (const [id, ...roles] of range.stores) {
-      const text = `Store ${id} ${rolesOf(regions, ...roles)}`;
+      const isDown = this.cluster.stores.some((store) => store.id === id && !answers(store));
+      const text = `Store ${id} ${isDown ? "does not answer" : rolesOf(regions, ...roles)}`;
       rows.push({colour: this.colours.get(id), text});
     }
     showTip(event, this.place, title, rows);

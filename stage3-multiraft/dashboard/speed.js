@@ -3,7 +3,9 @@ import {showBusyRanges} from "./busy_ranges.js";
 import * as causes from "./causes.js";
 import {LineChart, linear, logarithmic} from "./charts.js";
 import {meter, showTable, storeName} from "./stores.js";
-import {bytes, counted, element, keyText, milliseconds, percent, rate} from "./text.js";
+import {
+  bytes, counted, element, keyText, milliseconds, paragraph, percent, rate, update,
+} from "./text.js";
 
 const CAUSES_MAX = 4;
 const PERCENTILES = [[99, "strong"], [90, "accent"], [50, "weak"]];
@@ -33,8 +35,8 @@ export function showSpeed({stores, unavailable}, load, past, colours) {
   at("speed").hidden = !hasLoad;
   if (!hasLoad) return false;
   const found = causes.causesOf({...load, unavailable});
-  at("causes").replaceChildren(...found.slice(0, CAUSES_MAX).map(({level, text}) => (
-      element("p", `cause ${level}`, text))));
+  update(at("causes"), found.slice(0, CAUSES_MAX).map(({level, text}) => (
+      paragraph(`cause ${level}`, text))));
   const missing = stores.filter(({id}) => !load.stores.some((store) => store.id === id)).length;
   at("missing").textContent = missing === 0 ? "" :
       `The figures lack ${counted(missing, "store")}, which may be silent.`;

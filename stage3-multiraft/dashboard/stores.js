@@ -1,5 +1,5 @@
 // This module shows the table of the stores.
-import {fillOf} from "./findings.js";
+import {answers, fillOf} from "./findings.js";
 import {bytes, count, duration, element, percent, short} from "./text.js";
 
 const STATES = {
@@ -40,18 +40,22 @@ function nameOf(store, colour) {
 
 // Each column has a title and a function that returns the cell of a store.
 function columnsOf(stores, colours) {
-  const largest = (key) => Math.max(1, ...stores.map((store) => store[key]));
-  const compared = (key, format) => {
-    const max = largest(key);
+  const compared = (key, format, among = stores) => {
+    const max = Math.max(1, ...among.map((store) => store[key]));
     return (store) => meter(format(store[key]), store[key] / max, colours.get(store.id));
+  };
+  // The last report of a store that does not answer says nothing about its work.
+  const work = (key, format) => {
+    const cellOf = compared(key, format, stores.filter(answers));
+    return (store) => (answers(store) ? cellOf(store) : element("span", "dim", "none"));
   };
   return [
     ["Store", (store) => nameOf(store, colours.get(store.id))],
     ["State", stateOf],
-    ["Leaders", compared("leaders", count)],
+    ["Leaders", work("leaders", count)],
     ["Peers", compared("peers", count)],
     ["Lagging", ({lagging}) => element("span", lagging > 0 ? "warn" : "dim", count(lagging))],
-    ["Requests/s", compared("requests_per_second", short)],
+    ["Requests/s", work("requests_per_second", short)],
     ["Data", compared("data_bytes", bytes)],
     ["Disk", diskOf],
     ["Last report", ({silent_seconds: age}) => element("span", "dim", `${duration(age)} ago`)],

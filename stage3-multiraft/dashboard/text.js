@@ -8,6 +8,35 @@ export function element(tag, className = "", ...content) {
   return made;
 }
 
+const NUMBER = /(\d[\d.,]*(?: (?:[µm]?s|min|h|days)\b)?)/g;
+
+// Returns a paragraph for update(). Each number is a node of its own.
+export function paragraph(className, text) {
+  return element("p", className, ...text.split(NUMBER));
+}
+
+// Does what replaceChildren() does, but keeps the user's selection. So if a paragraph differs from
+// an old one only in its numbers, the old one stays, and gets the new numbers.
+export function update(place, paragraphs) {
+  const wordsOf = (one) => one.className + one.textContent.replace(NUMBER, "0");
+  const unused = new Set(place.children);
+  const shown = paragraphs.map((made) => {
+    const old = [...unused].find((one) => wordsOf(one) === wordsOf(made));
+    if (!unused.delete(old)) return made;
+    [...made.childNodes].forEach((node, i) => {
+      const before = old.childNodes[i];
+      if (node.isEqualNode(before)) return;
+      if (node instanceof Text && before instanceof Text) before.data = node.data;
+      else before.replaceWith(node);
+    });
+    return old;
+  });
+  for (const old of unused) old.remove();
+  shown.forEach((one, i) => {
+    if (place.children[i] !== one) place.insertBefore(one, place.children[i] ?? null);
+  });
+}
+
 export function count(value) {
   return Math.round(value).toLocaleString("en");
 }

@@ -168,22 +168,25 @@ class DashboardTest(PageTest):
         stores = [store(1), store(2, trouble="does not check in"), store(3, trouble="is full")]
         reported = [
             {"server": "store 2", "cause": "silent", "problem": "it is away", "remedy": "start it"},
-            {"server": "store 3", "cause": "full_disk", "problem": "no space", "remedy": "delete"},
+            {"server": "store 3", "cause": "full_disk", "problem": "no <b>", "remedy": "delete"},
         ]
-        script = """return {findings: texts(".finding")};"""
+        script = """return [text("#verdict"), texts(".finding")];"""
         seen = self.read_cluster(script, cluster([""], stores), {"findings": reported})
-        expected = ["No space. To do: delete", "Store 2 does not check in. To do: start it"]
-        self.assertEqual(seen["findings"], expected)
+        expected = ["No <b>. To do: delete", "Store 2 does not check in. To do: start it"]
+        self.assertEqual(seen, ["degraded", expected])
 
     def test_it_says_what_is_wrong(self) -> None:
         stores = [
             store(1, free_bytes=1 << 30),
-            store(2, state="silent", silent_seconds=120),
+            store(2, state="silent", silent_seconds=120, requests_per_second=9000),
             store(3, state="leaving"),
             store(4),
         ]
-        script = """return {verdict: text("#verdict"), findings: texts(".finding")};"""
+        script = """return {verdict: text("#verdict"), findings: texts(".finding"),
+                            work: text("[data-title=Leaders], [data-title='Requests/s']"),
+                            bar: all("[data-title='Requests/s'] i")[0].style.width};"""
         seen = self.read_cluster(script, cluster([""], stores, unavailable=1, replicas=2))
+        self.assertEqual((seen["work"], seen["bar"]), ("1|1,200|none|none|1|1,200|1|1,200", "100%"))
         self.assertEqual(seen["verdict"], "unavailable")
         self.assertEqual(
             seen["findings"],
@@ -197,17 +200,37 @@ class DashboardTest(PageTest):
         )
         seen = self.read_cluster(script, cluster([""], stores, too_few_peers=1, replicas=2))
         self.assertEqual(seen["verdict"], "degraded")
-        self.assertIn(
-            "Store 2 has been silent for 2 min. Its 2 peers will be replaced in 28 min.",
-            seen["findings"],
+
+    def test_it_promises_new_peers_only_if_they_will_come(self) -> None:
+        silent, dead = (store(1, state=state, silent_seconds=60) for state in ("silent", "dead"))
+        unfit = [{"state": "leaving"}, {"free_bytes": 1}, {"is_busy": True}, {"is_stalled": True}]
+        cases = [
+            ([silent, store(4)], "Its 2 peers will be replaced in 29 min."),
+            ([dead, store(4)], "The scheduler is replacing its 2 peers."),
+            ([dead | {"peers": 0}], 'It has no peers. "tinykv-ctl store offline 1" removes it'),
+            ([silent | {"silent_seconds": 2000}, store(4)], "It has 2 peers."),
+            *(([one], "Too few other stores can take its 2 peers.") for one in (silent, dead)),
+            *(([silent, store(4, **why)], "Too few other stores") for why in unfit),
+        ]
+        shown = json.dumps([cluster([""], [*stores, store(2), store(3)]) for stores, _ in cases])
+        script = f"""const {{findingsOf}} = await import("./findings.js");
+                     return {shown}.map((one) => findingsOf(one).map((found) => found.text).join());"""
+        for seen, (_, end) in zip(self.read_cluster(script, cluster([""], [])), cases, strict=True):
+            self.assertIn(end, seen)
+
+    def test_advice_stays_selected_while_the_findings_change(self) -> None:
+        seen = self.read_cluster(
+            """getSelection().selectAllChildren(all(".finding")[0]);
+               const answer = await (await fetch("cluster")).json(), plain = fetch;
+               answer.cluster.stores[0].silent_seconds = 120;
+               answer.cluster.too_few_peers = 1;
+               window.fetch = async (path) => path === "cluster" ? Response.json(answer) : plain(path);
+               while (all(".finding").length < 2) await new Promise((done) => setTimeout(done, 10));
+               return String(getSelection()).trim();""",
+            cluster([""], [store(1, state="silent"), store(2), store(3), store(4)]),
         )
-        stores[1] = store(2, state="dead", silent_seconds=3600, peers=0)
-        seen = self.read_cluster(script, cluster([""], stores))
-        self.assertIn(
-            'Store 2 has been silent for 60 min. It has no peers. "tinykv-ctl store offline 2"'
-            " removes it from the cluster.",
-            seen["findings"],
-        )
+        advice = "Store 1 has been silent for 2 min. Its 2 peers will be replaced in 28 min."
+        self.assertEqual(seen, advice)
 
     def test_it_shows_servers_that_have_just_died(self) -> None:
         stores = [store(1), store(2), store(3, is_stalled=True, trouble="does not check in")]
@@ -224,20 +247,6 @@ class DashboardTest(PageTest):
         )
         findings = ["Store 3 does not check in", "Scheduler 2 does not answer"]
         self.assertEqual(seen, ["degraded", "2 of 3", "up|up|stalled", findings])
-
-    def test_it_shows_the_findings_of_the_doctor(self) -> None:
-        stores = [store(1), store(2), store(3, trouble="is cut off")]
-        finding = {"server": "store 3", "cause": "cut_off", "remedy": "repair it"}
-        view = {"self": 1, "leader": 1, "members": [], "age": 1}
-        seen = self.read(
-            """return [text("#verdict"), texts(".finding")];""",
-            {
-                "cluster": view | {"cluster": cluster([""], stores)},
-                "history": history(3),
-                "findings": [finding | {"problem": "store 3 is cut off from <b>"}],
-            },
-        )
-        self.assertEqual(seen, ["degraded", ["Store 3 is cut off from <b>. To do: repair it"]])
 
     def test_keys_show_readable_utf8_as_text(self) -> None:
         others = [r"\\xc3\xa9", r"\xc3", r"\x00\xff", r"\xe2\x80\xae", r"\xef\xbb\xbf\xc3\xa9"]

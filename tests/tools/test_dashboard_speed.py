@@ -141,6 +141,20 @@ class SpeedTest(PageTest):
         self.assertEqual(seen["marks"], ["1 ms", "10 ms", "100 ms", "1 s", "10 s"])
         self.assertGreater(seen["ends"][2] - seen["ends"][0], 20, "pixels between 2 and 7.5 ms")
 
+    def test_an_idle_cluster_shows_its_last_burst(self):
+        burst = [None] * 300 + [5] + [None] * 59
+        before = past() | {"ages": list(range(3590, -1, -10)), "stores": []}
+        before["cluster"] = {"write_p99_ms": burst}
+        before["ranges"][0]["requests"] = burst
+        seen = self.read_speed(
+            """return [texts("#reads .name"), texts("#writes .name"), text(".keys .dim"),
+                       Math.round(all("#writes .line")[0].getTotalLength())];""",
+            load(),
+            before,
+        )
+        names = ["99%", "90%", "50%"]
+        self.assertEqual(seen, [names, names, "busy until 10 min ago", 10])
+
     def test_a_narrow_page_shows_all_stores_and_no_unknown_sum(self):
         self.width = 390
         stores = [{"id": i, **CALM, **MACHINE} for i in range(1, 7)]
