@@ -66,6 +66,29 @@ def test_paging_shows_each_lasting_key_once_and_stays_in_its_prefix(db):
     second, end = page.page_of(db.snapshot(), pack("b"), start, size=3)
     assert ([unpack(key) for key, _ in first + second], end) == ([("b", n) for n in range(6)], None)
     assert page.page_of(db.snapshot(), pack("b"), pack("a"), 1)[0] == [(pack("b", -1), b"")]
+    first, end = page.newest_page_of(db.snapshot(), pack("c"), size=3)
+    db.run(lambda txn: [txn.delete(end), txn.put(pack("c", 6), "")])
+    second, end = page.newest_page_of(db.snapshot(), pack("c"), end, size=3)
+    assert ([unpack(key)[1] for key, _ in first + second], end) == ([5, 4, 3, 2, 1, 0], None)
+
+
+def test_a_migration_misses_no_writer(db):
+    def run_beside_writers(fill, start):
+        txn = db.transaction()
+        following = fill(txn, start)
+        if waiting:
+            db.run(page.move, waiting.pop(), "Bern")
+        return following if commits(txn) else run_beside_writers(fill, start)
+
+    movers = [300, 7, 120, 150, 5]
+    waiting = movers.copy()
+    db.run(lambda txn: [page.move(txn, user, "Suzhou") for user in range(250)])
+    late = db.transaction()
+    page.move(late, -1, "Bern")
+    page.index_cities(SimpleNamespace(put=db.put, run=run_beside_writers))
+    assert (commits(late), db.get(pack("schema"))) == (False, b"ready")
+    indexed = [page.users_in(db.snapshot(), city) for city in CITIES]
+    assert indexed == [sorted(set(range(250)) - set(movers)), sorted(movers)]
 
 
 def test_the_keys_of_a_customer_are_neighbours(db):
