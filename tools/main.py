@@ -2,16 +2,10 @@
 
 import contextlib
 import os
-import shlex
 import subprocess
 import sys
 
 NEEDED = (3, 15)
-TOO_OLD = """\
-tinykv: needs Python 3.15 or later, and python3 here is {}. See docs/book/setup.md.
-To install it in your home folder, with g++ 16 and CMake 4.4 if those are missing, run:
-  sh {}
-If you have installed it in another folder, run the command `export PATH=...` that this has printed."""
 
 if sys.version_info < NEEDED:
     # An old Python, such as the system's or that of a conda environment, may hide a new one.
@@ -23,7 +17,11 @@ if sys.version_info < NEEDED:
                 if subprocess.call(is_new, stderr=subprocess.DEVNULL) == 0:
                     os.execv(python, [python] + sys.argv)
     installer = os.path.join(os.path.dirname(sys.argv[0]), "toolchain.sh")
-    sys.exit(TOO_OLD.format(sys.version.split()[0], shlex.quote(installer)))
+    if subprocess.call(["/bin/sh", installer, "--offer"]) != 0:
+        sys.exit(1)
+    folder = os.path.expanduser("~/tinykv-toolchain/bin")
+    os.environ["PATH"] = os.pathsep.join([folder] + os.get_exec_path())
+    os.execv(folder + "/python3", [folder + "/python3"] + sys.argv)
 
 # The commands that hand-outs lack are in packages below the root, such as teaching.
 sys.path.insert(1, os.path.dirname(sys.path[0]))

@@ -3,6 +3,7 @@
 # The compiler uses the system's libraries. environment.yml also replaces those.
 #
 #   sh tools/toolchain.sh [FOLDER]           installs into FOLDER, by default ~/tinykv-toolchain, where ./tinykv looks
+#   sh tools/toolchain.sh --offer            does the same if the user agrees on a terminal; ./tinykv runs this
 #   sh tools/toolchain.sh --check            installs nothing, and succeeds if nothing is missing
 #   sh tools/toolchain.sh --micromamba FILE  only downloads the installer micromamba, and saves it as FILE
 set -eu
@@ -20,6 +21,9 @@ fail() {
   echo "toolchain.sh: $1" >&2
   exit 1
 }
+
+[ "$(uname -s 2>/dev/null || echo Linux)" = Linux ] || fail "TinyKV runs only on Linux. On macOS, open this folder in its dev container;
+on Windows, use WSL. \"Other systems\" in docs/book/setup.md has the steps."
 
 # Succeeds if the command after $1 prints a version that is at least $1.
 has() {
@@ -41,17 +45,18 @@ download_micromamba() (
     aarch64) platform=linux-aarch64 wanted=$SHA256_AARCH64 ;;
     *) fail "cannot download micromamba for $(uname -m); install it yourself, and try again" ;;
   esac
-  for program in curl bzip2; do
-    command -v $program >/dev/null || fail "needs $program to get micromamba; install one of the two, and try again"
-  done
+  get='curl -fsSL --retry 3 -o'
+  command -v curl >/dev/null || get='wget -qO'
+  command -v "${get%% *}" >/dev/null || fail "needs curl or wget to get micromamba; install one, and try again"
   work=$(mktemp -d)
   trap 'rm -rf "$work"' EXIT
   url=https://conda.anaconda.org/conda-forge/$platform/$MICROMAMBA
-  curl -fsSL --retry 3 -o "$work/package" "$url" || fail "cannot download $url; check your network"
+  $get "$work/package" "$url" || fail "cannot download $url; check your network"
   found=$(sha256sum <"$work/package" | cut -d ' ' -f 1)
   [ "$found" = "$wanted" ] || fail "$url has the SHA-256 $found instead of $wanted"
-  tar -xjf "$work/package" -C "$work" bin/micromamba
-  install -m 755 "$work/bin/micromamba" "$1"
+  { tar -xjf "$work/package" -C "$work" bin/micromamba || python3 -m tarfile -e "$work/package" "$work"; } 2>/dev/null ||
+    fail "needs bzip2 to unpack micromamba; install it, and try again"
+  install -D -m 755 "$work/bin/micromamba" "$1"
 )
 
 # Creates the environment $1 with the package $2. Each tool has its own, so that the compiler does not find the
@@ -88,10 +93,26 @@ install_gcc() {
   done
 }
 
+# Ends the script unless the user wants the installation.
+offer() {
+  # OLD_SYSTEMS in tinykv/setup.py has the same names.
+  if grep -Eqs '_CODENAME="?(buster|bullseye|bionic|focal|jammy)' /etc/os-release; then
+    fail 'the libraries of this system are too old, too; follow "Without root or apt" in docs/book/setup.md'
+  fi
+  echo "TinyKV needs Python $PYTHON, g++ $GCC and CMake $CMAKE. It can install those that you lack into" >&2
+  echo "$HOME/tinykv-toolchain, from conda-forge and without root. They take up to 1 GiB." >&2
+  if [ -t 0 ] && [ -t 2 ] && printf 'Install them now? [Y/n] ' >&2 && read -r answer; then
+    case $answer in '' | [Yy]*) return ;; esac
+  fi
+  printf 'To install them, run:\n  sh "%s"\n' "$0" >&2
+  exit 1
+}
+
 case ${1:-} in
+  --offer) offer && shift && exec >&2 ;;
   --check) has_python && has_gcc && has_cmake && exit || exit 1 ;;
   --micromamba) download_micromamba "${2:?needs a file after --micromamba}"; exit ;;
-  -*) fail "usage: sh tools/toolchain.sh [FOLDER | --check | --micromamba FILE]" ;;
+  -*) fail "usage: sh tools/toolchain.sh [FOLDER | --offer | --check | --micromamba FILE]" ;;
 esac
 
 folder=$(realpath -ms -- "${1:-$HOME/tinykv-toolchain}")

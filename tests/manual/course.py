@@ -11,6 +11,7 @@ SET_UP = Block(STUDENTS, "git init")
 UPDATE = Block(STUDENTS, "git pull")
 ONE_HOLE = Block(STUDENTS, "./tinykv solution")
 GRADE = Block(STUDENTS, "./tinykv grade 1")
+COMPILE = "./tinykv build release --target grade-1"
 DEBUG = Block(STUDENTS, "gdb -x")
 
 INSTRUCTORS = "docs/teach/course.md"
@@ -36,9 +37,9 @@ def set_up(check: Check) -> None:
     terminal = student(check)
     terminal.run("cp -r . ../unzipped && cd ../unzipped && rm -rf .git")
     terminal.run("git config --global user.name Ann && git config --global user.email ann@invalid")
-    status, output = terminal.root.attempt(terminal.script("./tinykv grade 1"), USER)
+    status, output = terminal.root.attempt(terminal.script(inline(STUDENTS, COMPILE)), USER)
     has_advice = status == 1 and output.splitlines()[-1].startswith("  sudo sh -c ")
-    check.expect(has_advice, "without a terminal, a grading ends with a command", output)
+    check.expect(has_advice, "without a terminal, a build ends with a command", output)
     typed = terminal.typed_passwords
     terminal.follow(SET_UP)
     check.expect(terminal.typed_passwords == typed + 1, "sudo asks once for the password")
@@ -55,6 +56,10 @@ def grade(check: Check) -> None:
     output = terminal.follow(GRADE, statuses=[1])
     for line in re.findall(r"(?m)^(?:Next task|Begin with the hole|0 of 100).*", text_of(STUDENTS)):
         check.expect(line in output, f"the grading prints '{line}'", output)
+    terminal.run("echo >>stage1-standalone/standalone_storage.cc")
+    output = terminal.follow(GRADE, statuses=[1])
+    check.expect("1-raw-get: not started" in output, "the small grader runs", output)
+    terminal.run("test -x build/release/bin/grade-1-first -a ! -e build/release/bin/stage1-server")
     terminal.run("sudo apt-get install -y --no-install-recommends gdb")
     output = terminal.follow(DEBUG, {"gdb -x": "</dev/null gdb -x"}, statuses=[0, 1])
     check.expect("Reading symbols from" in output, "gdb loads the grader", output)

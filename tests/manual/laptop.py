@@ -81,11 +81,8 @@ def whole_image(root: Root, after_creation: str) -> None:
 
 def conda_terminal(check: Check) -> Terminal:
     """Returns the terminal of a user without root, in which the environment is active."""
-    program = micromamba()
     terminal = newcomer(check, is_bare=True)
     terminal.root.run(f"gpasswd --delete {USER} sudo")
-    terminal.root.copy_in(program, "/usr/local/bin/micromamba")
-    terminal.run('eval "$(micromamba shell hook --shell bash)"')  # Its installer does this.
     terminal.follow(MICROMAMBA)
     return terminal
 

@@ -32,7 +32,7 @@ WAIT_SECONDS_MAX = 180
 IDLE = ("bash", "-c", "while :; do sleep infinity; done")  # A shell collects ended orphans.
 SYSTEMD = ("setpriv", "--bounding-set=-sys_module,-sys_time,-audit_control,-audit_read,-syslog")
 PACKAGE = pages.Block("docs/operate/install.md", "./tinykv package")
-TOOLCHAIN = pages.Block("docs/book/setup.md", "sh tools/toolchain.sh")
+TOOLCHAIN = pages.Block("docs/book/setup.md", "export PATH=")
 
 
 class Root:

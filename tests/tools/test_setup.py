@@ -166,7 +166,7 @@ class SetupTest(ScratchTest):
         self.program("apt-get", APT_GET)
         mint = {"PRETTY_NAME": "Mint 21", "VERSION_CODENAME": "vera", "UBUNTU_CODENAME": "jammy"}
         self.enterContext(mock.patch("platform.freedesktop_os_release", return_value=mint))
-        with self.assertRaisesRegex(Failure, "Mint 21 are too old.*micromamba create"):
+        with self.assertRaisesRegex(Failure, "Mint 21 are too old.*micromamba"):
             self.ensure("libgrpc-dev")
         self.assertEqual(self.log.read_text(), "")
         self.program("grpc_cpp_plugin", "#!/bin/sh\n")

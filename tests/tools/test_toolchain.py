@@ -114,6 +114,32 @@ class ToolchainTest(ScratchTest):
         self.file("include/rapidcheck.h")
         self.assertEqual(subprocess.check_output([script], env=env), b"other\n")
 
+    def test_another_system_is_told_what_to_do_at_once(self) -> None:
+        self.tool("bin/uname", "Darwin")
+        env = {"PATH": f"{self.root}/bin:/usr/bin:/bin"}
+        done = subprocess.run([here().root / "tinykv"], env=env, capture_output=True, check=False)
+        self.assertRegex(done.stderr, b"(?s)only on Linux.*dev container")
+        self.assertEqual(done.returncode, 1)
+
+    def test_a_missing_python_is_installed_only_after_a_yes_on_a_terminal(self) -> None:
+        for name in "sh dirname readlink realpath ls mkdir touch mktemp rm ln head sort".split():
+            (self.root / "bin" / name).symlink_to(f"/usr/bin/{name}")
+        self.program("grep", '#!/bin/sh\n[ "$1" = -Eo ] && exec /bin/grep "$@"\n')  # A new system.
+        self.tool("bin/c++", "16.2.0")
+        new = Path(self.tool("new/bin/python3", "the command runs")).parents[1]
+        self.program("micromamba", f'#!/bin/sh\nln -s {new} "$7"\n')
+        env, script = {"HOME": str(self.root), "PATH": f"{self.root}/bin"}, here().root / "tinykv"
+        done = subprocess.run([script], env=env, input=b"y\n", capture_output=True, check=False)
+        self.assertRegex(done.stderr, rb'run:\n  sh ".*toolchain.sh"\n$')
+        for answer, output in ((b"n\n", b""), (b"\n", b"the command runs\n")):
+            keyboard, terminal = os.openpty()
+            with open(keyboard, "wb", buffering=0) as keys, open(terminal, "rb") as tty:
+                keys.write(answer)
+                done = subprocess.run(
+                    [script], env=env, stdin=tty, stderr=tty, stdout=subprocess.PIPE, check=False
+                )
+            self.assertEqual(done.stdout, output)
+
     def test_the_installer_refuses_an_unfit_folder(self) -> None:
         self.assertIn("has other files", self.install(self.root).stderr)
         self.assertIn("without spaces", self.install(self.root / "a b").stderr)

@@ -123,7 +123,7 @@ def build(workspace: Workspace, preset: str, targets: Sequence[str] = (), name: 
     Errors: CompileError for the user's code, MachineFault, and Failure if neither is certain.
     """
     if not is_configured(workspace, preset):
-        toolchain.check()  # The installation of the packages takes minutes.
+        toolchain.ensure()  # The installation of the packages takes minutes.
     setup.ensure(packages_for(preset))
     if (found := NEEDS_CCACHE_IN_PATH.search(str(workspace.root))) and not shutil.which("ccache"):
         say(
@@ -221,7 +221,7 @@ def check_tools() -> None:
         raise MachineFault(
             'ninja is missing. Install it, or see "Without root or apt" in docs/book/setup.md. '
             "If you have made that environment, activate it",
-            command="micromamba activate tinykv",
+            command='eval "$(~/.local/bin/micromamba shell activate -s bash ~/tinykv-env)"',
         )
 
 

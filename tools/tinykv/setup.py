@@ -26,7 +26,7 @@ OLD_SYSTEMS = ("buster", "bullseye", "bionic", "focal", "jammy")
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv setup: installs the packages of all commands."""
     parser.parse(words)
-    toolchain.check()
+    toolchain.ensure()
     if has_own_libraries():
         say("gRPC is not from the system's packages, so you provide all libraries; nothing to do")
         return 0
@@ -91,9 +91,8 @@ def check_system() -> None:
     # Linux Mint and others name the Ubuntu that they are made from.
     if (system.get("UBUNTU_CODENAME") or system.get("VERSION_CODENAME")) in OLD_SYSTEMS:
         raise MachineFault(
-            f"the libraries of {system['PRETTY_NAME']} are too old. Install "
-            "micromamba, run 'micromamba create -y -f environment.yml' and 'micromamba activate "
-            'tinykv\', and repeat your command; see "Without root or apt" in docs/book/setup.md'
+            f"the libraries of {system['PRETTY_NAME']} are too old. Get new ones with "
+            'micromamba and environment.yml; see "Without root or apt" in docs/book/setup.md'
         )
 
 

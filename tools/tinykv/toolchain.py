@@ -8,6 +8,8 @@ import os
 import re
 import shlex
 import shutil
+import subprocess
+import sys
 from pathlib import Path
 
 from . import prefixes
@@ -37,6 +39,14 @@ def cmake(name: str = "cmake") -> str:
     if not (others := [str(prefix / "bin" / name) for prefix in prefixes.unwanted()]):
         return first
     return next((one for one in (first, *others) if version_of(one, "--version") >= CMAKE), first)
+
+
+def ensure() -> None:
+    """Works like check(), but on a terminal it first offers to install what is missing."""
+    if sys.stdin.isatty() and sys.stderr.isatty() and (fault_of_compiler() or fault_of_cmake()):
+        if subprocess.call(["/bin/sh", INSTALLER, "--offer"]) == 0:
+            os.environ["PATH"] = f"{Path.home()}/tinykv-toolchain/bin:{os.environ['PATH']}"
+    check()
 
 
 def check() -> None:
