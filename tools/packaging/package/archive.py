@@ -38,7 +38,7 @@ DOCS = (
     *("use/ctl.md", "use/python.md", "use/transactions.md", "use/tikv-clients.md", "use/sql.md"),
     *("use/raw-keys.md", "use/change-streams.md", "use/background-work.md"),
     *("formats/tuple-keys.md", "reference/tikv-compatibility.md"),
-    *("reference/commands.md", "reference/files.md", "reference/metrics.md"),
+    *("reference/files.md", "reference/metrics.md"),
     *("reference/settings.md", "internals/health.md", "examples/web-service.md"),
     *("dashboard.png", "example-config.toml"),
     *("grafana-dashboard.json", "prometheus.yml", "prometheus-alerts.yml"),
