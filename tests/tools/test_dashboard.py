@@ -322,7 +322,3 @@ class DashboardTest(PageTest):
         self.assertEqual(direct, ["Its page opens now.", "http://127.0.0.2:9/"])
         self.assertEqual(mapped, ["Open its page", "http://127.0.0.2:9/"])
         self.assertEqual(private, ["It serves its page only on its own machine, at 127.0.0.1:9", None])
-
-
-if __name__ == "__main__":
-    unittest.main()

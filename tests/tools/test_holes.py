@@ -160,7 +160,3 @@ class HolesTest(unittest.TestCase):
         self.assertIn("a different column", self.complaint(text))
         text = "void F() {\n    // >>> SOLUTION 1-a: hint\n  x();\n    // <<< SOLUTION\n}\n"
         self.assertIn("to the left", self.complaint(text))
-
-
-if __name__ == "__main__":
-    unittest.main()

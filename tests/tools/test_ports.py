@@ -48,7 +48,3 @@ class PortsTest(unittest.TestCase):
         with socket.socket() as server:
             server.bind((ports.HOST, port))
             self.assertFalse(ports.is_free(port))
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -161,7 +161,3 @@ class ExampleTest(unittest.TestCase):
         self.assertIn(len(re.findall(r"from \d+ ms for \d+ ms", output)), (1, 2), "it is shrunk")
         page = here().root / re.search(r"the drawing of the run is in (\S+);", output)[1]
         self.assertIn(sentence, page.read_text())
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -63,7 +63,3 @@ class BookTest(unittest.TestCase):
         built = re.findall(r"scripts/\S+\.txt", (folder / "CMakeLists.txt").read_text("utf-8"))
         scripts = [str(file.relative_to(folder)) for file in folder.glob("scripts/*/*")]
         self.assertCountEqual(built, scripts)
-
-
-if __name__ == "__main__":
-    unittest.main()

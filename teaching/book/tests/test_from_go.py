@@ -40,7 +40,3 @@ class FromGoTest(unittest.TestCase):
         ours = named(r"\d\w?(-[\w-]+)?")
         self.assertLessEqual({"2b", "2b-calm", "4B-run"}, ours)
         self.assertEqual(ours - known, set())
-
-
-if __name__ == "__main__":
-    unittest.main()

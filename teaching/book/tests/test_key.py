@@ -86,7 +86,3 @@ class HandoutTest(unittest.TestCase):
                 text = " ".join(" ".join(pages).split())
                 self.assertIn("Predict before coding", text)
                 self.assertEqual([words for words in beginnings if words in text], [])
-
-
-if __name__ == "__main__":
-    unittest.main()

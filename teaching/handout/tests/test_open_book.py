@@ -1,7 +1,6 @@
 """Compares the book's pages for the open level and the track with the generated hand-out."""
 
 import re
-import unittest
 from collections.abc import Collection, Mapping
 from functools import cache
 
@@ -165,7 +164,3 @@ class OpenBookTest(ScratchTest):
         for task, numbers in limits:
             row = f"| `{task}` | {numbers.replace(',', ' |')} |"
             self.assertIn(row, self.page("engine/compaction.md"))
-
-
-if __name__ == "__main__":
-    unittest.main()

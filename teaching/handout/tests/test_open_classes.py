@@ -131,7 +131,3 @@ void Counter::Add(int number) { YourCodeHere("1-counter"); }
             open_classes.renamed_holes('holes = [\n  "1-add", "1-x",\n  "1-add",\n]\n', renamed),
             'holes = ["1-counter", "1-x"]\n',
         )
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -6,8 +6,6 @@ Usage: measure.py CLIENT ADDRESS increment|read IN_FLIGHT SECONDS    prints tran
 Each task has its own key, so there are no conflicts.
 """
 
-from __future__ import annotations
-
 import asyncio
 import importlib
 import os

@@ -135,7 +135,3 @@ class Drivers(ScratchTest):
             with self.assertRaisesRegex(Failure, message) as raised:
                 self.start(code).receive(seconds)
             self.assertNotIsInstance(raised.exception, CallFailed)
-
-
-if __name__ == "__main__":
-    unittest.main()

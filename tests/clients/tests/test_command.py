@@ -68,7 +68,3 @@ class Examples(unittest.TestCase):
         version = examples.read(here(), "hello.go").installation.rpartition("@")[2]
         module = (install.sources(here(), "go") / "go.mod").read_text(encoding="utf-8")
         self.assertIn(f"client-go/v2 {version}\n", module)
-
-
-if __name__ == "__main__":
-    unittest.main()

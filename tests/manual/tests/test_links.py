@@ -38,7 +38,3 @@ class Links(unittest.TestCase):
                     self.assertTrue(target.exists(), "no such file")
                     if match["heading"]:
                         self.assertIn(match["heading"], headings(target.resolve()))
-
-
-if __name__ == "__main__":
-    unittest.main()

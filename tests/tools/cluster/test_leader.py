@@ -65,7 +65,3 @@ class LeaderTest(unittest.TestCase):
         self.assertEqual(role({"store": {"answers": True}, "regions": []}), "no region")
         self.assertEqual(role({"store": {"answers": False}, "regions": []}), "")
         self.assertEqual(role(None), "")
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -518,7 +518,3 @@ class TracePageTest(ScratchTest):
         self.assertLess(seen["step"], 200)
         self.assertLess(seen["scroll"], 200)
         self.assertLess(seen["filter"], 2_000)
-
-
-if __name__ == "__main__":
-    unittest.main()

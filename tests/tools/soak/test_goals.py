@@ -66,7 +66,3 @@ class GoalsTest(unittest.TestCase):
         self.assertEqual(wrong_diagnosis(1, "store 4: full", "store 4"), "")
         self.assertIn("does not name", wrong_diagnosis(1, "store 41: full", "store 4"))
         self.assertIn("advises", wrong_diagnosis(1, "store 4: tinykv-ctl recover", "store 4"))
-
-
-if __name__ == "__main__":
-    unittest.main()

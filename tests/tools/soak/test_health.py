@@ -122,7 +122,3 @@ class HealthTest(unittest.TestCase):
     def test_the_longest_log_counts(self) -> None:
         self.assertEqual(log_entries(report(1, peer(1, 1), peer(1, 1, last_index=310))), 300)
         self.assertEqual(log_entries(None), 0)
-
-
-if __name__ == "__main__":
-    unittest.main()

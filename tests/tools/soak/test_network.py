@@ -193,7 +193,3 @@ class NamespacesTest(unittest.TestCase):
         tag = namespaces.tag(os.getpid())
         self.assertNotIn(f"{tag}-", namespaces.ip("netns", "list"))
         self.assertNotIn(tag, namespaces.ip("-o", "link"))
-
-
-if __name__ == "__main__":
-    unittest.main()

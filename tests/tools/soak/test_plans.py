@@ -39,7 +39,3 @@ class PlansTest(unittest.TestCase):
         flags = group.pairs(self.plans(2).store(1, Path("disk")).flags)
         self.assertEqual(flags["--cluster.stores"], "1=h1,2=h2,3=h3")
         self.assertNotIn("--cluster.scheduler", flags)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -108,7 +108,3 @@ class ChangesTest(ScratchTest):
             with self.assertRaisesRegex(Failure, "changes of regions have ended"):
                 while True:
                     changes.check()
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -379,7 +379,3 @@ class RunTest(ScratchTest):
             with self.assertRaisesRegex(Failure, "--network namespaces needs root"):
                 run.network_of("namespaces", (1, 2), mock.Mock())
             self.assertEqual(run.best_network(), "proxy")
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -259,7 +259,3 @@ class ComposeTest(ServersTest):
             self.assertNotEqual(getattr(error, "code", None), 400, f"invalid query: {query}")
             return []
         return [one["value"][1] for one in series if one["value"][1] != "NaN"]
-
-
-if __name__ == "__main__":
-    unittest.main()

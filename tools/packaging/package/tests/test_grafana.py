@@ -22,7 +22,3 @@ class GrafanaTest(unittest.TestCase):
         self.assertGreater(len(used), 20)
         # A histogram has three series.
         self.assertEqual({re.sub(r"_bucket$", "", name) for name in used} - known, set())
-
-
-if __name__ == "__main__":
-    unittest.main()
