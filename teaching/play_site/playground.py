@@ -31,6 +31,7 @@ GROUP_FRAME = (
     "<style>.running-group {{ display: block; width: 100%; height: 330px; border: 0;"
     " border-radius: 10px; }}"
     " @media (max-width: 600px) {{ .running-group {{ height: 480px; }} }}"
+    " [data-md-color-scheme=slate] .running-group {{ color-scheme: dark; }}"
     " [data-md-color-scheme=default] .running-group {{ color-scheme: light; }}</style>"
     '<iframe class="running-group" title="A running Raft group" src="{}"></iframe>'
 )

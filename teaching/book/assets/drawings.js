@@ -32,6 +32,8 @@
       const figure = document.createElement("figure");
       figure.className = "drawing";
       figure.innerHTML = (await mermaid.render(`drawing-${count++}`, drawing.text)).svg;
+      const svg = figure.firstElementChild;
+      svg.style.minWidth = `${0.7 * svg.viewBox.baseVal.width}px`;  // Smaller labels are hard to read.
       drawing.element.replaceWith(figure);
       drawing.element = figure;
     }

@@ -85,13 +85,14 @@ TOUR = """<script>(async () => {
   }
   const pictures = images.filter((image) => image.naturalWidth > 0).length;
   const root = document.documentElement;
-  // These are cut at a side of the window, or have shrunk more than the window demands.
+  // These are cut at a side of the window and do not scroll, or have shrunk too much.
   const shown = [...document.querySelectorAll('article img[src$=".svg"], figure.drawing svg')];
   const unreadable = shown.filter((picture) => {
     const {left, right, width} = picture.getBoundingClientRect();
     const natural = picture.naturalWidth ?? picture.viewBox.baseVal.width;
-    const isCut = left < -1 || right > root.clientWidth + 1;
-    const isTiny = width < 0.85 * Math.min(natural, root.clientWidth);
+    const scrolls = getComputedStyle(picture.parentElement).overflowX === "auto";
+    const isCut = left < -1 || (right > root.clientWidth + 1 && !scrolls);
+    const isTiny = width < Math.max(0.85 * Math.min(natural, root.clientWidth), 0.69 * natural);
     return picture.checkVisibility() && (isCut || isTiny);
   }).map((picture) => picture.src ?? picture.id);
   const drawings = document.querySelectorAll("figure.drawing svg").length;

@@ -52,8 +52,16 @@ class Reader:
         self._page.wait_for_function(f"() => {condition}", polling=20)
 
     def visit(self, address: str) -> None:
-        """Opens the playground."""
+        """Opens the playground without earlier moves."""
         self._page.goto(address)
+        self._settle()
+        self.value("""for (const storage of [sessionStorage, localStorage])
+          for (const key of Object.keys(storage)) if (/^moves /.test(key)) storage.removeItem(key)""")
+        self.reload()
+
+    def reload(self) -> None:
+        """Loads the page again."""
+        self._page.reload()
         self._settle()
 
     def texts(self, selector: str) -> list[str]:

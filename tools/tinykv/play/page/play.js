@@ -61,7 +61,6 @@ function withCrash(words) {
 const view = {
   member: 1,         // the id of the selected member
   message: 0,        // the number of the selected message
-  solution: null,    // the lines of the solution, if the reader has asked for it
   showsHint: false,
   notice: null,      // replaces the status line once
   nextPuzzle: null,
@@ -70,7 +69,7 @@ const view = {
   onGoTo: (count) => command("lines", () => session.goTo(count)),
   onHint: () => perform(() => { view.showsHint = !view.showsHint; }),
   onNext: () => choose(`puzzle=${view.nextPuzzle.name}`),
-  onSolution: () => command("puzzle", () => session.goTo(0, view.solution = linesOf(session.puzzle.solution))),
+  onSolution: () => command("puzzle", () => session.showSolution()),
   onAnswer: (index) => perform(() => { session.chosen[session.place] = index; }),
   onTakeOver: () => command("steps", () => takeOver(session.text())),
   onMember: (member, key) => act(() => actOnMember(member.id, key)),
@@ -101,7 +100,8 @@ function draw() {
   if (!session) return;
   const {frame} = session;
   const focused = document.activeElement?.dataset?.key;
-  if (session.puzzle && session.isOver && session.lines !== view.solution) markSolved(session.puzzle);
+  if (session.puzzle && session.isOver && !session.showsSolution) markSolved(session.puzzle);
+  session.keep();
   // These parts and the status come first, because they set the height of the lists.
   for (const drawPart of [drawTour, drawPuzzle, drawRule, drawSkipped]) drawPart(session, view);
   drawStatus(...view.notice ?? statusOf(session));
@@ -168,7 +168,6 @@ async function beginTour(step) {
   await tour.jumpTo(tour.steps[step - 1] ? step - 1 : 0);
   session = tour;
   notePlace(tour.place);
-  byId("choice").blur();  // The arrow keys would change the menu.
 }
 
 const notePlace = (place) => history.replaceState(null, "", `?tour=${place + 1}`);
@@ -200,6 +199,10 @@ function fillMenu() {
     })));
   const {opened} = shelf;
   addGroup("Opened", opened ? [["opened", opened.name, () => begin(opened.name, opened.text)]] : []);
+  addGroup("Earlier", ["file", "steered", "toured"].filter(keptMoves).map((key) => {
+    const {name, origin} = keptMoves(key);
+    return [key, name, () => begin(name, origin)];
+  }));
   addGroup("Tour", [["tour", "Raft in twenty minutes", beginTour]]);
   addGroup("New group", [3, 5].map((size) =>
     [`group=${size}`, `${size} members`, () => begin("session", `group ${size}`)]));
@@ -217,7 +220,10 @@ function choose(key, step = 1) {
   pause();
   byId("choice").value = key;
   history.replaceState(null, "", `?${key}`);
-  return perform(() => choices.get(key)(step));
+  return perform(async () => {
+    await choices.get(key)(step);
+    if (key !== "tour") await session.resume(key);
+  });
 }
 
 function save() {
@@ -237,7 +243,8 @@ function addChoice(key, title, start) {
   choices.set(key, start);
   byId("choice").querySelector(`[value=${key}]`)?.remove();
   byId("choice").prepend(html("option", {value: key}, title));
-  byId("choice").value = key;
+  byId("choice").value = session.key = key;
+  history.replaceState(null, "", `?${key}`);
 }
 
 // Leaves a recording for a script with the same steps, at the same place.
@@ -255,7 +262,7 @@ async function rebuild() {
   if (error) throw Object.assign(new Error("your code does not compile."), {details: error});
   if (session.isRecording && byId("choice").value === "opened" && shelf.opened.isTask) await recordAgain();
   else if (session instanceof Tour) await session.jumpTo(session.place);
-  else await session.goTo(session.failure?.line ?? session.done);
+  else await session.goTo(session.moves.count);
 }
 
 async function recordAgain() {
@@ -283,7 +290,11 @@ const controls = {
 
 function onKey(event) {
   const {key, target} = event;
-  if (event.ctrlKey || event.metaKey || event.altKey || target.matches("input, select")) return;
+  if (event.ctrlKey || event.metaKey || event.altKey || target.matches("input")) return;
+  if (target.matches("select") && /^\w$/.test(key)) {
+    event.preventDefault();  // The menu would choose the entry that begins with this key.
+    target.blur();
+  }
   const control = session instanceof Tour ? {ArrowLeft: "back", ArrowRight: "next", r: "replay"}[key]
                                           : {u: "undo", y: "redo", s: "step", g: "run"}[key];
   if (control) controls[control]();

@@ -5,13 +5,17 @@ const SOLVED_KEY = "tinykv-solved-puzzles";
 
 // A browser may refuse its storage. The marks then last until the page is closed.
 const solved = new Set();
-try {
-  for (const name of localStorage.getItem(SOLVED_KEY)?.split(" ") ?? []) solved.add(name);
-} catch {}
+function readSolved() {
+  try {
+    for (const name of localStorage.getItem(SOLVED_KEY)?.split(" ") ?? []) solved.add(name);
+  } catch {}
+}
+readSolved();
 
 const menuTitleOf = ({name, title}) => solved.has(name) ? `✓ ${title} (solved)` : title;
 
 function markSolved(puzzle) {
+  readSolved();  // Another tab may have added marks.
   solved.add(puzzle.name);
   byId("choice").querySelector(`[value="puzzle=${puzzle.name}"]`).textContent = menuTitleOf(puzzle);
   try {

@@ -4,9 +4,18 @@
 const linesOf = (text) => text.replace(/\r/g, "").replace(/\n+$/, "").split("\n");
 const isCommand = (line) => /^\s*[^#\s]/.test(line);
 
+// Returns what Session.keep() has stored. The tab's own copy comes first, and the browser's outlasts the tab.
+function keptMoves(key) {
+  try {
+    return JSON.parse(sessionStorage.getItem(`moves ${key}`) ?? localStorage.getItem(`moves ${key}`));
+  } catch {
+    return null;
+  }
+}
+
 class Session {
   constructor(name, core, lines, puzzle = null) {
-    Object.assign(this, {name, core, lines, puzzle});
+    Object.assign(this, {name, core, lines, puzzle, origin: textOf(lines)});
     this.isRecording = core instanceof Recording;
     // Undo does not remove the lines before `first`, which set the scene.
     const mark = lines.findIndex((line) => line.startsWith("# puzzle:"));
@@ -16,6 +25,36 @@ class Session {
     this.frame = null;    // the state after them; null if the group cannot even start
     this.failure = null;  // why the next line cannot run
     this.printed = "";
+    this.key = null;       // its entry of the menu
+    this.solution = null;  // the lines of the solution, if the reader has asked for it
+    this.aside = null;     // the moves that the solution has replaced
+  }
+
+  get moves() { return {lines: this.lines, count: this.failure?.line ?? this.done}; }
+  get showsSolution() { return this.lines === this.solution; }
+
+  // Stores the reader's moves, unless the browser refuses.
+  keep() {
+    if (!this.key || this.isRecording || this.showsSolution) return;
+    const text = JSON.stringify({name: this.name, origin: this.origin, aside: this.aside, ...this.moves});
+    try {
+      for (const storage of [sessionStorage, localStorage]) storage.setItem(`moves ${this.key}`, text);
+    } catch {}
+  }
+
+  // Goes on with the moves that were kept for an entry of the menu, if they began with the same script.
+  async resume(key) {
+    const kept = keptMoves(key);
+    if (kept?.origin === this.origin && !this.isRecording) {
+      await this.goTo(kept.count, kept.lines);
+      this.aside = kept.aside;
+    }
+    this.key = key;
+  }
+
+  showSolution() {
+    if (!this.showsSolution && this.lines.length > this.first) this.aside = this.moves;
+    return this.goTo(0, this.solution = linesOf(this.puzzle.solution));
   }
 
   // The group has reached a violation or the goal of the puzzle.
@@ -24,7 +63,7 @@ class Session {
   }
   get canAct() { return Boolean(this.frame) && !this.isOver && !this.isRecording; }
   get canSteer() { return this.isRecording && this.done <= this.core.scripted; }
-  get canUndo() { return this.done > this.first || Boolean(this.failure && this.frame); }
+  get canUndo() { return this.done > this.first || Boolean(this.aside || this.failure && this.frame); }
   get canRedo() { return !this.isOver && !this.failure && this.nextLine() >= 0; }
 
   nextLine() { return this.lines.findIndex((line, i) => i >= this.done && isCommand(line)); }
@@ -53,6 +92,11 @@ class Session {
 
   undo() {
     if (this.failure) return this.goTo(this.done);
+    if (this.aside && this.done <= this.first) {
+      const {count, lines} = this.aside;
+      this.aside = null;
+      return this.goTo(count, lines);
+    }
     const commands = this.lines.slice(0, this.done).flatMap((line, i) => isCommand(line) ? [i] : []);
     return this.goTo((commands.at(-2) ?? 0) + 1);
   }
