@@ -92,7 +92,7 @@ class ToolchainTest(ScratchTest):
         script, saved = toolchain.INSTALLER.read_text(), self.root / "saved"
 
         def download(text: str) -> subprocess.CompletedProcess[str]:
-            words = ["sh", self.file("toolchain.sh", text), "--micromamba", saved]
+            words = ["sh", str(self.file("toolchain.sh", text)), "--micromamba", str(saved)]
             path = {"PATH": f"{self.root}/bin:/usr/bin:/bin"}
             return subprocess.run(words, env=path, capture_output=True, text=True, check=False)
 
