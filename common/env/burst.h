@@ -14,7 +14,8 @@ namespace tinykv {
 
 class Burst {
  public:
-  Burst() {
+  // If this is inlined, g++ takes the pointer for a dangling one.
+  [[gnu::noinline]] Burst() {
     if (current == nullptr) current = this;
   }
   ~Burst() {
