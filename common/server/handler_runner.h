@@ -20,6 +20,7 @@
 #include <asio/detached.hpp>
 
 #include "common/base/metrics.h"
+#include "common/base/read_budget.h"
 #include "common/env/clock.h"
 #include "common/env/coroutine.h"
 #include "common/server/error_response.h"
@@ -36,11 +37,14 @@ concept ResponseWithData =
     (requires(Response r) { r.kvs(); }) || (requires(Response r) { r.pairs(); }) ||
     (requires(Response r) { r.locks(); });
 
-// An AlwaysLong request begins in the pool. The steps of a query do not show what it computes, and
-// a scan of locks may also write.
+// Returns whether a request begins in the pool. The steps of a query do not show what it computes,
+// and a scan of locks may also write. Many keys, with two seeks each, would use up their budget.
 template <typename Request>
-concept AlwaysLong =
-    std::is_same_v<Request, coprocessor::Request> || (requires(Request r) { r.max_version(); });
+bool IsSurelyLong(const Request& request) {
+  if constexpr (std::is_same_v<Request, kvrpcpb::BatchGetRequest>)
+    return 2 * ReadBudget::kStepsOfSeek * request.keys_size() > ReadBudget::kSteps;
+  return std::is_same_v<Request, coprocessor::Request> || requires { request.max_version(); };
+}
 
 class HandlerRunner {
  public:
@@ -144,8 +148,9 @@ class HandlerRunner {
       if (parsed.ok() && !call.TryEnter(request)) parsed = co_await call.AwaitStart(request);
       if (parsed.ok()) {
         absl::StatusOr<Response> result;
-        if constexpr (!AlwaysLong<Request>) result = co_await handler(request);
-        if (AlwaysLong<Request> || !call.budget().status().ok()) {
+        const bool is_long = IsSurelyLong(request);
+        if (!is_long) result = co_await handler(request);
+        if (is_long || !call.budget().status().ok()) {
           result = absl::StatusOr<Response>();
           asio::awaitable<void> read = Assign(handler(request), result);
           const absl::Status ended = co_await ReadInPool(call, request, std::move(read));

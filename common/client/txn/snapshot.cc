@@ -148,6 +148,8 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadKeys(
     absl::Status result = response.status();
     if (response.ok()) {
       const auto unread = std::min<ptrdiff_t>(response->unread_keys(), std::ssize(keys));
+      // Each part of a large result gets the whole time, as the pages of a scan do.
+      if (unread > 0 && unread < std::ssize(keys)) schedule = services.NewSchedule();
       keys.erase(keys.begin(), keys.end() - unread);
       LockQuota quota;
       for (kvrpcpb::KvPair& pair : *response->mutable_pairs()) {
