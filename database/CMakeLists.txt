@@ -37,7 +37,7 @@ tinykv_library(database_holds
   SOURCES history/deleted_ranges.cc history/holds.cc
   DEPENDS range_proto stage3_scheduler_service)
 tinykv_library(database_services
-  SOURCES history/history_service.cc regions/placement/placement_service.cc regions/placement/split_region.cc
+  SOURCES history/history_service.cc placement/placement_service.cc placement/split_region.cc
     tikv/store_calls.cc
   DEPENDS cluster_caller database_holds stage3_region_changes tikv_raw)
 tinykv_test(database_holds_test
@@ -62,9 +62,9 @@ tinykv_library(database_checks
     regions/learners/learners.cc
     regions/merges/merge_policy.cc
     regions/merges/merges.cc
-    regions/placement/load_plan.cc
-    regions/placement/load_policy.cc
-    regions/placement/store_groups.cc
+    placement/load_plan.cc
+    placement/load_policy.cc
+    placement/store_groups.cc
     check_in/record_file.cc
     check_in/registrar.cc
     check_in/roster.cc
@@ -86,17 +86,17 @@ tinykv_library(database_hooks
     health/neighbours.cc
     health/self_check.cc
     health/waits.cc
-    regions/load/load_board.cc
-    regions/load/load_meter.cc
-    regions/load/load_reporter.cc
-    regions/load/load_service.cc
+    placement/load_board.cc
+    placement/load_meter.cc
+    placement/load_reporter.cc
+    placement/load_service.cc
     raw/raw_port.cc
     server/scheduler_hooks.cc
   DEPENDS common_txn database_checks database_deadlocks database_services lsm_planner stage3_scheduler_program)
 tinykv_test(database_hooks_test
   SOURCES
     regions/merges/merge_policy_test.cc
-    regions/placement/load_policy_test.cc
+    placement/load_policy_test.cc
     recovery/rebuild_plan_test.cc
     check_in/first_start_test.cc
     check_in/orphans_test.cc
@@ -107,7 +107,7 @@ tinykv_test(database_hooks_test
     health/diagnosis_test.cc
     health/facts_test.cc
     health/waits_test.cc
-    regions/load/load_test.cc
+    placement/load_test.cc
   DEPENDS database_hooks sim
   LABELS stage3)
 # This test adds learners, ingested tables and merges to the simulated regions of the course.

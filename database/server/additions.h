@@ -1,5 +1,5 @@
 // DatabaseAdditions turn the stores and the scheduler of the course into those of the database.
-// The methods are in store_hooks.cc, scheduler_hooks.cc and regions/load/load_reporter.cc.
+// The methods are in store_hooks.cc, scheduler_hooks.cc and placement/load_reporter.cc.
 //
 // Thread-safety: safe.
 #pragma once

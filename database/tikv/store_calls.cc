@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "database/regions/placement/split_region.h"
+#include "database/placement/split_region.h"
 #include "database/tikv/batch_commands.h"
 
 namespace tinykv::ranges {

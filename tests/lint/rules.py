@@ -38,7 +38,7 @@ FOREIGN = {
 # The behaviour of these folders may depend only on their inputs. Their tests may use threads.
 DETERMINISTIC = re.compile(
     r"(lsm|stage4-txn)/|stage\d-\w+/(raft|raftstore|scheduler)/"
-    r"|database/(compaction|dev|history|raw|regions|server|tikv|txn)/"
+    r"|database/(compaction|dev|history|placement|raw|regions|server|tikv|txn)/"
 )
 NONDETERMINISM = {
     r"\b(system|steady|high_resolution)_clock\b": "a clock; take a Clock",

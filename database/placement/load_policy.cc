@@ -1,4 +1,4 @@
-#include "database/regions/placement/load_policy.h"
+#include "database/placement/load_policy.h"
 
 #include <algorithm>
 #include <map>
@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "common/base/log.h"
-#include "database/regions/placement/load_plan.h"
+#include "database/placement/load_plan.h"
 #include "stage3-multiraft/scheduler/full_stores.h"
 #include "stage3-multiraft/scheduler/targets.h"
 

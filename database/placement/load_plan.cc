@@ -1,4 +1,4 @@
-#include "database/regions/placement/load_plan.h"
+#include "database/placement/load_plan.h"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "database/regions/load/load_meter.h"
+#include "database/placement/load_meter.h"
 
 #include <algorithm>
 #include <cmath>

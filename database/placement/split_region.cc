@@ -1,4 +1,4 @@
-#include "database/regions/placement/split_region.h"
+#include "database/placement/split_region.h"
 
 #include <algorithm>
 #include <functional>

@@ -8,7 +8,7 @@
 #include <map>
 #include <vector>
 
-#include "database/regions/placement/store_groups.h"
+#include "database/placement/store_groups.h"
 
 namespace tinykv::placement {
 

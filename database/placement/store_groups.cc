@@ -1,4 +1,4 @@
-#include "database/regions/placement/store_groups.h"
+#include "database/placement/store_groups.h"
 
 #include <algorithm>
 #include <functional>

@@ -11,8 +11,8 @@
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
 #include "common/env/temporary_directory.h"
-#include "database/regions/load/load_board.h"
-#include "database/regions/load/load_meter.h"
+#include "database/placement/load_board.h"
+#include "database/placement/load_meter.h"
 #include "stage3-multiraft/scheduler/scheduler_test_util.h"
 
 namespace tinykv::load {

@@ -1,4 +1,4 @@
-#include "database/regions/load/load_service.h"
+#include "database/placement/load_service.h"
 
 #include <nlohmann/json.hpp>
 

@@ -1,4 +1,4 @@
-#include "database/regions/load/load_board.h"
+#include "database/placement/load_board.h"
 
 #include <algorithm>
 #include <array>

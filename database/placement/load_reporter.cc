@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "database/client/cluster_caller.h"
-#include "database/regions/load/load_meter.h"
+#include "database/placement/load_meter.h"
 #include "database/server/additions.h"
 #include "stage3-multiraft/dashboard/cluster_json.h"
 #include "stage3-multiraft/raftstore/request_sample.h"

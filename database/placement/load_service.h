@@ -13,7 +13,7 @@
 
 #include "common/server/status_server.h"
 #include "database/client/cluster_caller.h"
-#include "database/regions/load/load_board.h"
+#include "database/placement/load_board.h"
 #include "stage3-multiraft/scheduler/service/calls.h"
 #include "stage3-multiraft/server/hooks.h"
 

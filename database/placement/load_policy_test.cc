@@ -1,4 +1,4 @@
-#include "database/regions/placement/load_policy.h"
+#include "database/placement/load_policy.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 
 #include "common/base/random.h"
 #include "common/base/strings.h"
-#include "database/regions/placement/store_groups.h"
+#include "database/placement/store_groups.h"
 #include "graders/cluster/test_seeds.h"
 #include "stage3-multiraft/scheduler/scheduler_test_util.h"
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "common/storage/region_keys.h"
-#include "database/regions/placement/split_region.h"
+#include "database/placement/split_region.h"
 #include "database/server/scheduler_services.h"
 #include "database/tikv/tikv_service.h"
 #include "stage3-multiraft/scheduler/service/region_calls.h"
