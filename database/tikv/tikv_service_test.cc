@@ -267,7 +267,7 @@ TEST_F(BatchCommands, ReadsThatWaitKeepTheirPlacesAndAShortTimeoutIsRespected) {
     parked.swap(parked_);
   }
   for (auto& resume : parked) resume(true);
-  EXPECT_EQ(client.Receive(kPlaces).size(), kFirstLimit);
+  EXPECT_EQ(client.Receive(kPlaces).size(), kPlaces);
 }
 
 TEST_F(BatchCommands, LimitEachRequestAndNotTheBatch) {
