@@ -19,8 +19,6 @@ using LockRequest = lockpb::PessimisticLockRequest;
 constexpr int64_t kWaitMillisMax = 1000;
 // A waiting request notices within this time that its region has split or has another leader.
 constexpr Duration kRegionCheckInterval = std::chrono::milliseconds(200);
-// A queue may move faster than it seems to. So a pause is at most this multiple of the wait so far.
-constexpr int kPausePerWaitMax = 4;
 constexpr size_t kTagBytesMax = 256;
 // With more bytes of values, a request of TinyKV's protocol leaves its other keys to the next one.
 constexpr size_t kLockedValueBytesMax = 1 << 20;
@@ -92,15 +90,13 @@ class Locker {
     return absl::OkStatus();
   }
 
-  // Answers a request that may wait no longer, if the queues show that it would be blocked.
-  bool Dismiss(Duration now, kvextpb::LockResponse& answer) const {
-    const std::optional<LockWaits::Advice> advice = waits_.Advise(keys_, start_);
+  // Answers a request if the queues show that it would be blocked for all of `time_left`.
+  bool Dismiss(Duration time_left, kvextpb::LockResponse& answer) const {
+    // A transaction with locks must stay where the deadlock detector sees it.
+    const auto advice = waits_.Advise(keys_, start_, time_left, /*may_pause=*/is_first_lock_);
     if (!advice) return false;
     answer.set_held_by(advice->owner);
-    // A transaction with locks must stay where the deadlock detector sees it.
-    if (!is_first_lock_) return true;
-    const Duration pause = std::min(advice->pause, kPausePerWaitMax * (now - since_));
-    answer.set_pause_ms(static_cast<uint32_t>(pause / std::chrono::milliseconds(1)));
+    answer.set_pause_ms(static_cast<uint32_t>(advice->pause / std::chrono::milliseconds(1)));
     return true;
   }
 
@@ -303,8 +299,9 @@ PessimisticLocks::Answer<lockpb::PessimisticLockResponse> PessimisticLocks::Wait
   const kvrpcpb::Context context = handlers_.ContextForReadAt(request.context(), newest);
   absl::Status status;
   while (status.ok()) {
-    const bool may_wait = clock.Now() < deadline;
-    if (!may_wait && dismissal != nullptr && locker.Dismiss(clock.Now(), *dismissal)) break;
+    const Duration time_left = std::max(deadline - clock.Now(), Duration::zero());
+    const bool may_wait = time_left > Duration::zero();
+    if (dismissal != nullptr && locker.Dismiss(time_left, *dismissal)) break;
     if (may_wait) status = locker.JoinIfOwned();
     if (status.ok() && !locker.has_ticket()) {
       // A request that was woken has its turn, so it does not queue behind other requests again.

@@ -7,7 +7,6 @@
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "common/storage/region_error.h"
-#include "common/storage/timestamp.h"
 
 namespace tinykv::txn {
 namespace {
@@ -22,6 +21,7 @@ constexpr size_t kKeptKeysMax = 64;
 constexpr Duration kOwnerCheckInterval = std::chrono::milliseconds(200);
 // This many requests stay in a queue and keep its key busy, while later ones pause.
 constexpr size_t kStayingRequests = 16;
+constexpr size_t kAwayMax = 4096;
 // A refused request is repeated unchanged, so a longer pause would use up the life of its lock.
 constexpr Duration kRefusalPauseMax = std::chrono::seconds(1);
 
@@ -78,35 +78,52 @@ absl::StatusOr<std::optional<LockWaits::Ticket>> LockWaits::JoinIfOwned(Wish wis
   return ticket;
 }
 
-std::optional<LockWaits::Advice> LockWaits::Advise(const KeyList& keys, uint64_t start) {
+std::optional<LockWaits::Advice> LockWaits::Advise(const KeyList& keys, uint64_t start,
+                                                   Duration time_left, bool may_pause) {
   if (IsIdle()) return std::nullopt;
   MutexLock lock(mutex_);
-  const auto at = FindOwned(keys, start);
-  if (at == queues_.end()) return std::nullopt;
-  Queue& queue = at->second;
   const Duration now = clock_.Now();
-  if (now < queue.next_check) return Advice{.owner = queue.owner, .pause = PauseFor(queue, start)};
-  queue.next_check = now + kOwnerCheckInterval;
+  for (const std::string& key : keys) {
+    const auto at = queues_.find(key);
+    if (at == queues_.end()) continue;
+    Queue& queue = at->second;
+    const bool yields = queue.turn.is_exclusive && queue.turn.start < start;
+    const uint64_t owner = yields ? queue.turn.start : queue.owner;
+    if (owner == 0 || owner == start) continue;
+    const Duration pause = may_pause ? PauseFor(queue, start, now) : Duration::zero();
+    if (pause > time_left) {
+      if (queue.away.size() < kAwayMax) queue.away[start] = now + pause;
+      return Advice{.owner = owner, .pause = pause};
+    }
+    if (time_left > Duration::zero()) return std::nullopt;
+    if (yields || now < queue.next_check) return Advice{.owner = owner};
+    queue.next_check = now + kOwnerCheckInterval;
+    return std::nullopt;
+  }
   return std::nullopt;
 }
 
-// Transactions get a key in the order of their start timestamps. If they arrive as fast as they
-// leave, one that has begun a second after another one also gets the key a second later.
-Duration LockWaits::PauseFor(const Queue& queue, uint64_t start) {
+// Transactions get a key in the order of their start timestamps. A wrong estimate changes only this
+// order, and not the rate, because enough requests stay.
+Duration LockWaits::PauseFor(Queue& queue, uint64_t start, Duration now) {
   if (queue.order.size() < kStayingRequests) return {};
-  const uint64_t last_staying = std::next(queue.order.begin(), kStayingRequests - 1)->first;
-  return std::chrono::milliseconds(MillisecondsOf(std::max(start, last_staying)) -
-                                   MillisecondsOf(last_staying));
+  std::erase_if(queue.away, [now](const auto& one) { return one.second < now; });
+  const int64_t older = std::distance(queue.order.begin(), queue.order.lower_bound({start, 0})) +
+                        std::distance(queue.away.begin(), queue.away.lower_bound(start));
+  if (older < int64_t{kStayingRequests}) return {};
+  // The longer an owner has had the key, the longer it will probably keep it.
+  return (older - int64_t{kStayingRequests}) * queue.interval + (now - queue.owned_at) / 2;
 }
 
 absl::StatusOr<LockWaits::Ticket> LockWaits::Enqueue(Wish wish) {
   if (waiters_.size() >= waiters_max_) {
     return ServerIsOverloaded(Concat(waiters_.size(), " requests wait for locks"));
   }
-  const auto at = queues_.try_emplace(wish.key).first;
+  const Duration now = clock_.Now();
+  const auto at = queues_.try_emplace(wish.key, Queue{.owned_at = now}).first;
   Queue& queue = at->second;
   if (2 * queue.order.size() >= waiters_max_) {
-    const Duration pause = std::min(PauseFor(queue, wish.start), kRefusalPauseMax);
+    const Duration pause = std::min(PauseFor(queue, wish.start, now), kRefusalPauseMax);
     return ServerIsOverloaded(
         Concat(queue.order.size(), " requests wait for the lock of key ", Quote(wish.key)),
         std::chrono::duration_cast<std::chrono::milliseconds>(pause));
@@ -114,7 +131,7 @@ absl::StatusOr<LockWaits::Ticket> LockWaits::Enqueue(Wish wish) {
   const Ticket ticket = ++last_id_;
   queue.owner = wish.owner;
   queue.order.emplace(wish.start, ticket);
-  waiters_[ticket] = {.wish = std::move(wish), .joined = clock_.Now()};
+  waiters_[ticket] = {.wish = std::move(wish), .joined = now};
   Settle(at);
   return ticket;
 }
@@ -149,8 +166,17 @@ void LockWaits::SetOwner(const std::string& key, uint64_t owner) {
   MutexLock lock(mutex_);
   const auto queue = queues_.find(key);
   if (queue == queues_.end() || queue->second.owner == owner) return;
-  queue->second.owner = owner;
-  queue->second.next_check = clock_.Now() + kOwnerCheckInterval;
+  Queue& state = queue->second;
+  const Duration now = clock_.Now();
+  state.owner = owner;
+  state.next_check = now + kOwnerCheckInterval;
+  if (owner != 0) {
+    // One slow owner must not send everybody away for long.
+    constexpr int kSmoothing = 16;
+    const Duration time =
+        std::min(now - std::exchange(state.owned_at, now), 2 * state.interval + kTurn);
+    state.interval += (time - state.interval) / kSmoothing;
+  }
   Settle(queue);
 }
 

@@ -68,7 +68,7 @@ class LockWaits : public std::enable_shared_from_this<LockWaits> {
     const KeyList* passable = nullptr;
   };
 
-  // Advice is the answer to a request whose time to wait is over.
+  // Advice is the answer to a request that waits no longer.
   struct Advice {
     uint64_t owner = 0;
     Duration pause = {};  // Older transactions will probably need the key for this long.
@@ -105,9 +105,11 @@ class LockWaits : public std::enable_shared_from_this<LockWaits> {
   // Does what Join() does, without latches, if the key of `wish` or one of its passable keys is
   // known to have another owner.
   absl::StatusOr<std::optional<Ticket>> JoinIfOwned(Wish wish);
-  // Returns the first other owner of one of `keys`. Returns nothing if none is known, or if it is
-  // time to find out whether that owner is alive. The caller must then do this.
-  std::optional<Advice> Advise(const KeyList& keys, uint64_t start);
+  // Returns who has one of `keys`, if the request should return to its client: because its time is
+  // over, or because it `may_pause` and will not get its turn in `time_left`. Returns nothing if no
+  // owner is known, or if it is time to find out whether that owner is alive.
+  std::optional<Advice> Advise(const KeyList& keys, uint64_t start, Duration time_left,
+                               bool may_pause);
 
   // Waits until the request is woken, and returns true. Returns false after `timeout`.
   asio::awaitable<bool> Wait(Ticket ticket, Duration timeout);
@@ -145,13 +147,16 @@ class LockWaits : public std::enable_shared_from_this<LockWaits> {
   struct Queue {
     uint64_t owner = 0;
     Duration next_check = {};  // The owner counts as alive until this time.
+    Duration owned_at = {};
+    Duration interval = {};  // the usual time from one owner to the next
     Turn turn = {};
     std::set<std::pair<uint64_t, Ticket>> order = {};  // by start timestamp
+    std::map<uint64_t, Duration> away = {};            // the ends of the pauses, by start timestamp
   };
   using Queues = std::map<std::string, Queue>;
 
   // Returns for how long the transaction `start` may stay away from `queue`.
-  static Duration PauseFor(const Queue& queue, uint64_t start);
+  static Duration PauseFor(Queue& queue, uint64_t start, Duration now);
 
   // Calls `step` after `delay`, unless this object is gone.
   void After(Duration delay, absl::AnyInvocable<void(LockWaits&)> step);

@@ -79,7 +79,8 @@ asio::awaitable<absl::Status> PessimisticLocks::UnlockDead(
   for (const KeyRefusal& refusal : refusals) {
     const LockRecord& lock = refusal.lock;
     if (!lock.is_pessimistic() || !asked.emplace(lock.start, lock.primary).second) continue;
-    if (waits_->Advise({refusal.key}, /*start=*/0)) break;  // The owner needs no check yet.
+    // With an advice, the owner needs no check yet.
+    if (waits_->Advise({refusal.key}, /*start=*/0, /*time_left=*/{}, /*may_pause=*/false)) break;
     TKV_CO_ASSIGN_OR_RETURN(const bool is_removed, co_await RemoveIfDead(context, lock));
     if (!is_removed || asked.size() == kDeadOwnersMax) break;
   }
