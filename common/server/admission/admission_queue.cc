@@ -19,8 +19,9 @@ constexpr uint64_t kStartsPerEnd = 2;
 // An answer and the next request take about the target time each, if the server is overloaded.
 constexpr int kTargetsPerBooking = 2;
 constexpr Duration kStallTime = seconds(1);
-// All clients are back this long after an overload.
-constexpr Duration kBackoffMax = seconds(5);
+// All clients are back this long after an overload. With a shorter time, a crowd that needs seven
+// seconds of work would return so often that its refusals took half of the processor.
+constexpr Duration kBackoffMax = seconds(10);
 // The rate of starts covers about the last second, and is unknown in its first quarter.
 constexpr double kFading = 0.95;
 constexpr double kTicksOfRateMin = 5;
@@ -74,7 +75,7 @@ void AdmissionQueue::Leave(std::optional<Duration> began) {
     progress_at_.store(now, std::memory_order_relaxed);
     if (is_limit_used || now - *began > options_.target) {
       MutexLock lock(mutex_);
-      Adjust(now - *began, is_limit_used);
+      Adjust(now - *began, running);
     } else if (limit > kUntriedLimit && limit * (now - *began) > running * options_.target) {
       MutexLock lock(mutex_);
       SetLimit(exact_limit_ - 1);
@@ -85,7 +86,7 @@ void AdmissionQueue::Leave(std::optional<Duration> began) {
 
 // In the time of one request, about `limit` requests end. So the limit doubles in this time if all
 // are fast, and otherwise moves to the number at which they take the target time.
-void AdmissionQueue::Adjust(Duration latency, bool is_limit_used) {
+void AdmissionQueue::Adjust(Duration latency, uint64_t running) {
   constexpr int kSmoothing = 8;
   // The latency that remains at the lowest limit does not come from a queue.
   if (latency < unavoidable_) {
@@ -94,7 +95,9 @@ void AdmissionQueue::Adjust(Duration latency, bool is_limit_used) {
     unavoidable_ += (latency - unavoidable_) / kSmoothing;
   }
   const double change = Ratio(std::max(options_.target, 2 * unavoidable_), latency) - 1;
-  SetLimit(exact_limit_ + std::min(change, is_limit_used ? 1.0 : 0.0));
+  // If a few costly requests are too many, the limit must not first fall through its unused part.
+  const double used = std::min(exact_limit_, 2 * static_cast<double>(running));
+  if (change < 0 || used == exact_limit_) SetLimit(used + std::min(change, 1.0));
 }
 
 void AdmissionQueue::SetLimit(double limit) {

@@ -110,7 +110,7 @@ class AdmissionQueue {
   };
   using Flows = std::multimap<uint64_t, Flow>;
 
-  void Adjust(Duration latency, bool is_limit_used) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Adjust(Duration latency, uint64_t running) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void SetLimit(double limit) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Queues `waiter`. Returns the request that is refused instead, which may be `waiter` itself.
   std::optional<Waiter> Add(Waiter waiter) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
