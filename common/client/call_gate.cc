@@ -17,9 +17,12 @@ namespace {
 // A stream to a store takes 1,024 calls. Further ones need rpcs of their own, which cost far more.
 constexpr Limit<double> kRunningMax = {"running calls of a client", 1000, 64};
 constexpr double kRunningMin = 4;
-// The limit grows by this much with each call, and much faster once the overload is over.
+// If reads are slow with fewer running calls, the cause is not their number.
+constexpr double kRunningForSlowReads = 64;
+// The limit grows by this much with each call, and faster after some time without a refusal. The
+// store may still be busy then, and a steep rise would flood it before its first refusal arrives.
 constexpr double kGrowth = 1.0 / 32;
-constexpr double kGrowthAfterOverload = 0.5;
+constexpr double kGrowthAfterOverload = 1.0 / 8;
 constexpr Duration kOverloadMemory = std::chrono::seconds(3);
 // A store that fails soon after a refusal leaves the others with even more work. This covers the
 // time until its regions have new leaders.
@@ -82,6 +85,11 @@ void CallGate::NoteRefusal(Duration backoff) {
   limit_ = std::max(std::min(limit_, static_cast<double>(running_)) - 1, kRunningMin);
   backoff_ = std::min(backoff, kCautiousPauseMax);
   backoff_end_ = clock_.Now() + backoff;
+}
+
+void CallGate::NoteSlowRead() {
+  MutexLock lock(mutex_);
+  if (limit_ > kRunningForSlowReads && 2 * static_cast<double>(running_) > limit_) --limit_;
 }
 
 Duration CallGate::PauseMin() {

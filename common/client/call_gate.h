@@ -4,13 +4,14 @@
 // call before its request. Later calls count, but never wait. So work that has begun is finished,
 // and an open transaction that makes no call holds nothing up.
 //
-// The limit falls by one each time an overloaded store refuses a request, and grows slowly with the
-// calls that end. So the store has a full queue, and few requests must be repeated.
+// The limit falls by one for each request that an overloaded store refuses or answers late, and
+// grows slowly with the calls that end. So the store has a full queue, and few requests are
+// repeated.
 //
 // The oldest and the newest waiter take turns. With only the oldest, new work would wait for the
 // whole backlog of a spike that is over. With only the newest, a steady crowd would starve some.
 //
-// clients/python/tinykv_client/_gate.py has the same rule.
+// clients/python/tinykv_client/_gate.py has the same rule, except for late answers.
 //
 // Thread-safety: safe.
 #pragma once
@@ -50,6 +51,9 @@ class CallGate : public std::enable_shared_from_this<CallGate> {
 
   // Records that an overloaded store has refused a request, and has asked for this pause.
   void NoteRefusal(Duration backoff);
+  // Records that the read of one key has used a large part of its timeout. Requests then wait in
+  // the buffers of the connection, where the store cannot refuse them.
+  void NoteSlowRead();
   // Returns how long a failed request must pause before it tries another store. After an overload,
   // a crowd that searches for a new leader at the usual speed would keep it from being elected.
   Duration PauseMin();

@@ -237,7 +237,6 @@ class Connection::Operation {
       if constexpr (kAnswersRawWrite<Response>) {
         *request_.mutable_context()->mutable_ticket() =
             connection_.tickets_.For(*place_->store, write_, now + timeout_);
-        attempt_sent_at_ = now;
       }
       request_.mutable_context()->set_timeout_ms(1 + timeout_ / kUnit);
       request_.mutable_context()->set_queued_ms(connection_.gate_->longest_wait() / kUnit);
@@ -250,6 +249,7 @@ class Connection::Operation {
         request_.set_lock_ttl(std::max(request_.lock_ttl(), request_.lock_ttl() + waited_ms));
     }
     Publish(now);
+    attempt_sent_at_ = now;
     response_.Clear();
     const auto on_answer = [this](const grpc::Status& status) { OnAnswer(status); };
     if (timeout_ > kUnwatchedTimeoutMax) {
@@ -286,6 +286,9 @@ class Connection::Operation {
                                : MayHaveArrived(error);
       if (is_open)
         connection_.tickets_.Abandon(request_.context().ticket(), attempt_sent_at_, write_);
+    } else if constexpr (requires { response_.not_found(); }) {
+      if (error.ok() && !is_last_ && connection_.Now() - attempt_sent_at_ > timeout_ / 4)
+        connection_.gate_->NoteSlowRead();
     }
     const Aim aim = AimOf(request_, keys_);
     if (!error.ok()) {

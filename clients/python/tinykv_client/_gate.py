@@ -17,9 +17,9 @@ from ._job import WAIT_SHARE, Job
 RUNNING_MAX = 1000
 _RUNNING_MIN = 4
 _WAITERS_MAX = 100_000
-# The limit grows by this much with each request, and much faster once the overload is over.
+# The limit grows by this much with each request, and faster after some time without a refusal.
 _GROWTH = 1 / 32
-_GROWTH_AFTER_OVERLOAD = 0.5
+_GROWTH_AFTER_OVERLOAD = 1 / 8
 _OVERLOAD_MEMORY_SECONDS = 3.0
 
 

@@ -85,7 +85,15 @@ TEST_F(ClientOverload, TheLimitFallsToWhatAStoreHasKeptAndRecovers) {
   executor_.RunFor(seconds(12));
   EXPECT_EQ(gate_->PauseMin(), Duration::zero());
   for (int i = 0; i < 43; ++i) gate_->Leave();
-  EXPECT_EQ(Fill(), 64);
+  EXPECT_EQ(Fill(), 48);
+}
+
+TEST_F(ClientOverload, SlowReadsLowerOnlyALimitThatIsUsed) {
+  gate_->NoteSlowRead();
+  EXPECT_EQ(Fill(), 1000);
+  for (int i = 0; i < 2000; ++i) gate_->NoteSlowRead();
+  for (int i = 0; i < 1000; ++i) gate_->Leave();
+  EXPECT_EQ(Fill(), 64 + 1000 / 8);
 }
 
 TEST_F(ClientOverload, OpenTransactionsHoldNothingUp) {
