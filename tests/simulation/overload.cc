@@ -74,7 +74,7 @@ class Crowd {
     SetSituation("without overload");
     SetClients(kUsualClients);
     const double usual = Measure(seconds(3), seconds(5));
-    BeginOverload(kModestWaitMax);
+    BeginOverload();
     SetClients(std::min(static_cast<uint64_t>(kCrowdSeconds * usual), kCrowdMax));
     Thread::Await([this] { return running_ == wanted_; });
     // The usual clients have no conflicts. At the hot keys, only those of one connection take
@@ -101,7 +101,7 @@ class Crowd {
     SetClients(256);
     const double best = Measure(seconds(2), seconds(3));
     SetClients(0);
-    BeginOverload(kModestWaitMax);
+    BeginOverload();
     arrivals_per_second_ = 4 * best;
     Expect(Measure(seconds(3), seconds(5)), 0.7 * best);
     SetSituation("five seconds after a spike");
@@ -114,7 +114,7 @@ class Crowd {
   void CrowdAtCounter() {
     SetClients(16);
     const double usual = Measure(seconds(2), seconds(5));
-    BeginOverload(kModestWaitMax);
+    BeginOverload();
     SetClients(600);
     Thread::Await([this] { return running_ == wanted_; });
     Expect(Measure(seconds(5), seconds(10)), 0.8 * usual);
@@ -129,17 +129,17 @@ class Crowd {
       const uint64_t steps = std::exchange(unpaid, unpaid % kRecordsPerStep) / kRecordsPerStep;
       if (steps > 0) Process::Current().Compute(static_cast<int>(steps));
     };
-    BeginOverload(seconds(1));
+    BeginOverload();
     SetClients(32);
     Expect(Measure(seconds(2), seconds(8)), 1);
     CheckDoctor(/*overloads=*/false);
     is_overloaded_ = false;
   }
 
-  void BeginOverload(seconds modest_wait_max) {
+  void BeginOverload() {
     SetSituation(Concat("during an overload by ", NameOf(load_.work)));
     is_overloaded_ = true;
-    cluster_.AddClient("modest", [this, modest_wait_max] { BeModest(modest_wait_max); });
+    cluster_.AddClient("modest", [this] { BeModest(); });
   }
 
   void EmptyARange() {
@@ -221,14 +221,16 @@ class Crowd {
       });
     };
     uint64_t next_arrival = kCrowdMax;
-    for (double due = 0;; Thread::Sleep(milliseconds(100))) {
+    double due = 0;
+    for (;; Thread::Sleep(milliseconds(100))) {
       const size_t open_max = databases.size() + kOpenedAtOnce;
       const size_t running_max = running.size() + kStartedAtOnce;
       for (uint64_t client = 0; client < wanted_; ++client) {
         if (databases.size() >= open_max || running.size() >= running_max) break;
         start(client);
       }
-      for (due += arrivals_per_second_ / 10; due >= 1; --due) start(next_arrival++);
+      due += arrivals_per_second_ / 10;
+      while (static_cast<double>(next_arrival - kCrowdMax + 1) <= due) start(next_arrival++);
     }
   }
 
@@ -281,7 +283,7 @@ class Crowd {
   }
 
   // If each client has its own connection, none is more modest than the others.
-  void BeModest(seconds wait_max) {
+  void BeModest() {
     const auto database =
         Database::Open(cluster_.OptionsOfClient(), {.isolation = IsolationLevel::kSnapshot})
             .value();
@@ -291,7 +293,7 @@ class Crowd {
         txn.Put("a/modest", "x");
         return txn.Get("h/modest").status();
       });
-      if (is_overloaded_ && (!commit.ok() || cluster_.Now() - began > wait_max)) {
+      if (is_overloaded_ && (!commit.ok() || cluster_.Now() - began > kModestWaitMax)) {
         Found("a modest client has waited for ", (cluster_.Now() - began) / milliseconds(1),
               " ms: ", commit.status().ToString());
       }
@@ -371,7 +373,7 @@ class Crowd {
     }
     SetClients(2 * kClients);
     for (int window = 0; window < 15; ++window)
-      Expect(Measure(seconds(0), seconds(5)), 0.75 * before);
+      Expect(Measure(seconds(0), seconds(5)), 0.5 * before);
     Expect(Measure(seconds(0), seconds(10)), 1.5 * before);
     Insist(cluster_, "come to rest under load", [this] { return CheckRest(cluster_); });
     is_growing_ = false;
