@@ -93,7 +93,7 @@ std::optional<std::string> TupleText(std::string_view key, const TupleTextOption
   if (key.find_first_not_of(std::string_view("\0\1\2", 3)) == key.npos) return std::nullopt;
   const auto parts = tuples::Unpack(key);
   if (!parts.ok()) return std::nullopt;
-  const std::string text = '\\' + PartsText(*parts, options);
+  std::string text = '\\' + PartsText(*parts, options);
   if (text.size() <= options.characters_max) return text;
   const size_t half = options.characters_max / 2;
   return Concat(text.substr(0, half), "…", text.substr(text.size() - half));

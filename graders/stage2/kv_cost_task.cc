@@ -5,6 +5,7 @@
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "graders/cluster/store_process.h"
+#include "graders/raft/promises.h"
 #include "graders/sim/sim_clock.h"
 #include "graders/sim/sim_executor.h"
 #include "graders/stage2/kv_tasks.h"

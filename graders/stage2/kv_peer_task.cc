@@ -93,8 +93,8 @@ class Session {
  private:
   const raft::RaftCore& core() const { return peer_->core(); }
   bool leads() const { return core().role() == raft::Role::kLeader; }
-  void Fail(const Promise& promise, std::string sentence) {
-    if (!found_) found_ = Wrong(promise, std::move(sentence));
+  void Fail(const Promise& promise, const std::string& sentence) {
+    if (!found_) found_ = Wrong(promise, sentence);
   }
 
   void DrawOptions() {

@@ -12,6 +12,7 @@
 #include "common/env/coroutine.h"
 #include "common/storage/region_error.h"
 #include "graders/cluster/store_process.h"
+#include "graders/raft/promises.h"
 #include "graders/sim/world.h"
 #include "graders/stage2/kv_steps.h"
 #include "graders/stage2/kv_tasks.h"

@@ -23,6 +23,7 @@ CLANG_TIDY = f"clang-tidy-{VERSION}"
 # files need the same level of optimization as the precompiled headers.
 EXTRA_ARGUMENTS = (
     *("-Wno-error", "-Wno-unknown-warning-option", "-Wno-#warnings", "-Wthread-safety"),
+    "-Wno-deprecated-declarations",  # RapidCheck's headers have some, and g++ reports our own.
     *("-DASIO_HAS_CO_AWAIT=1", "-DASIO_HAS_STD_COROUTINE=1", "-O0"),
 )
 

@@ -56,7 +56,8 @@ class Reader:
         self._page.goto(address)
         self._settle()
         self.value("""for (const storage of [sessionStorage, localStorage])
-          for (const key of Object.keys(storage)) if (/^moves /.test(key)) storage.removeItem(key)""")
+          for (const key of Object.keys(storage))
+            if (/^moves /.test(key)) storage.removeItem(key)""")
         self.reload()
 
     def reload(self) -> None:
