@@ -69,6 +69,11 @@ class Server(harness.Server):
         # Ctrl-C must reach the servers, because unittest then skips its cleanups.
         super().spawn(start_new_session=False, **options)
 
+    def restart(self, *more_flags):
+        self.kill()
+        self.flags += more_flags
+        self.start()
+
     def copy(self):
         self.kill()
         shutil.copytree(self.data, self.data.with_suffix(".old"))
@@ -99,8 +104,11 @@ class Server(harness.Server):
         with opener.open(f"http://{self.status}{path}", timeout=SECONDS_MAX) as answer:
             return answer.read().decode()
 
+    def json(self, path):
+        return json.loads(self.page(path))
+
     def id(self):
-        return json.loads(self.page("/status"))["store"]["id"]
+        return self.json("/status")["store"]["id"]
 
 
 @unittest.skipUnless((BIN / "stage4-server").exists(), "needs ./tinykv build")
@@ -116,7 +124,7 @@ class ClusterTest(ScratchTest):
         ctl.cwd, ctl.poll_seconds = self.root, 0.5
         ctl.check = lambda: None  # Many tests expect a server to end.
         self.addresses, self.insist, self.objects = ctl.addresses, ctl.insist, ctl.objects
-        self.split, self.timestamp = ctl.split, ctl.timestamp
+        self.regions, self.split, self.timestamp = ctl.regions, ctl.split, ctl.timestamp
 
     @property
     def last(self):
@@ -144,6 +152,18 @@ class ClusterTest(ScratchTest):
         store.start()
         return store
 
+    def join_scheduler(self, announced=None):
+        """Starts and adds a member of the scheduler. It may announce a wrong address."""
+        number = len(self.schedulers) + 1
+        member = self.cluster.add_server(f"scheduler-{number}", "tinyscheduler-server")
+        member.address = announced or member.address
+        self.schedulers.append(member)
+        member.flags += [*harness.member_flags(number, self.schedulers), "--cluster.join", "true"]
+        member.flags += ["--cluster.id", self.scheduler.json("/status")["scheduler"]["cluster_id"]]
+        member.start()
+        self.insist("--address", self.scheduler.address, "region", "add-peer", 1, number)
+        return member
+
     def standalone(self, name, *flags):
         """Returns a standalone server, which has not started yet. Commands now go to it."""
         self.stores[:] = self.cluster.add_members(name, "stage4-server", 1, *flags)
@@ -157,6 +177,11 @@ class ClusterTest(ScratchTest):
     def start_ctl(self, *words):
         return self.open_ctl(*words, stdout=subprocess.DEVNULL, stderr=None)
 
+    def with_fault(self, name, number):
+        """Returns the words that run a command with a fault of FAULTS."""
+        self.file(f"{name}.{name}", str(number))
+        return ["env", f"LD_PRELOAD={self.root}/faults.so", f"FAULTS={self.root}/{name}"]
+
     def leave_locks(self, *keys, commits_primary=False):
         """Leaves a transaction that puts "2" at the keys. The cluster must have one region."""
         if not shutil.which("curl"):
@@ -168,6 +193,9 @@ class ClusterTest(ScratchTest):
 
     def locked_keys(self):
         return [lock["key"] for lock in self.objects("locks") if lock["kind"] != "reservation"]
+
+    def peers(self):
+        return [peer for region in self.regions() for peer in region["peers"]]
 
     def wait_until(self, holds):
         self.ctl.until("the condition holds", holds)

@@ -77,6 +77,15 @@ class BackupSteps(ClusterTest):
 
 
 class BackupTest(BackupSteps):
+    def leave_unfinished_backup(self, folder):
+        # The backup syncs slowly, so it is still running when it has written its first chunk.
+        slow = self.with_fault("sync", 500)
+        words = self.ctl.command("backup", "--to", folder)
+        with subprocess.Popen([*slow, *words], cwd=self.root) as backup:
+            self.wait_until((self.root / folder / "000002.write.sst").exists)
+            backup.kill()
+        self.assertEqual(backup.returncode, -signal.SIGKILL)
+
     def test_a_busy_cluster_is_restored_into_one_of_another_size(self):
         self.begin()
         self.must("load", "-", "--format", "dump", typed=ODD + random_pairs(3000, 200))
@@ -122,7 +131,7 @@ class BackupTest(BackupSteps):
         self.run_manual("Incremental backups", block=1)
         self.assert_refused("name its folder with --base", "restore", "tuesday")
         self.replace_cluster(4)
-        region = self.objects("region", "list")[0]
+        region = self.regions()[0]
         followers = {peer["store"] for peer in region["peers"]} - {region["leader"]}
         follower = next(store for store in self.stores if store.id() in followers)
         self.must("--address", follower.address, "restore", "archive/")
@@ -139,14 +148,7 @@ class BackupTest(BackupSteps):
         self.begin(stores=1)
         self.must("load", "-", typed=random_pairs(400, 100_000))
         before = self.must("dump")
-        # The backup syncs slowly, so it is still running when it has written its first chunk.
-        (self.root / "ctl.sync").write_text("500")
-        slow = ["env", f"LD_PRELOAD={self.root}/faults.so", f"FAULTS={self.root}/ctl"]
-        words = self.ctl.command("backup", "--to", "tuesday")
-        with subprocess.Popen([*slow, *words], cwd=self.root) as backup:
-            self.wait_until((self.root / "tuesday/000002.write.sst").exists)
-            backup.kill()
-        self.assertEqual(backup.returncode, -signal.SIGKILL)
+        self.leave_unfinished_backup("tuesday")
         self.assert_refused("is unfinished", "restore", "tuesday")
         self.must("put", "zzz", "later")
         self.must("backup", "--to", "tuesday")
@@ -173,12 +175,7 @@ class BackupTest(BackupSteps):
         of_orders = ("dump", "orders.tsv", "--start", "order/", "--prefix")
         self.must(*of_orders)
         self.must("backup", "--to", "whole")
-        (self.root / "ctl.sync").write_text("500")
-        slow = ["env", f"LD_PRELOAD={self.root}/faults.so", f"FAULTS={self.root}/ctl"]
-        words = self.ctl.command("backup", "--to", "part")
-        with subprocess.Popen([*slow, *words], cwd=self.root) as backup:
-            self.wait_until((self.root / "part/000002.write.sst").exists)
-            backup.kill()
+        self.leave_unfinished_backup("part")
         self.replace_cluster(1)
         self.assert_refused("when this cluster did not exist yet", "backup", "--to", "part")
         self.assert_refused("of another cluster", "backup", "--to", "more", "--base", "whole")
@@ -214,7 +211,7 @@ class BackupTest(BackupSteps):
         self.must("backup", "--to", "b")
         self.replace_cluster(1)
         self.must("restore", "b")
-        self.assertEqual([one["start"] for one in self.objects("region", "list")], ["", "k8"])
+        self.assertEqual([one["start"] for one in self.regions()], ["", "k8"])
         for number in range(9):
             self.must("get", f"k{number}", "--value-file", "value")
             self.assertTrue((self.root / "value").read_bytes() == value)

@@ -156,8 +156,7 @@ class CertificateTest(ClusterTest):
 
     def restart_scheduler_and_put(self):
         """Makes the store open new connections."""
-        self.scheduler.kill()
-        self.scheduler.start()
+        self.scheduler.restart()
         self.insist("put", "a", "2")
 
     def test_a_wrong_certificate_does_not_replace_a_working_one(self):

@@ -2,7 +2,6 @@
 
 import re
 import shutil
-import subprocess
 
 from .dead_client import DeadClient, field
 from .test_undo import UndoTest
@@ -11,11 +10,6 @@ FOLLOW = ("backup", "--follow", "--to", "backup", "--interval=300ms")
 
 
 class BadDayTest(UndoTest):
-    def stop(self, backup: subprocess.Popen[str]) -> str:
-        """Kills a backup, and returns its messages."""
-        backup.kill()
-        return backup.communicate()[1]
-
     def fulls(self) -> list[int]:
         names = (path.name for path in self.root.glob("backup/full-*[0-9]"))
         return sorted(int(name.removeprefix("full-")) for name in names)

@@ -53,7 +53,7 @@ class DeadlineTest(ClusterTest):
 
     def leader(self):
         by_id = {store.id(): store for store in self.stores}
-        while (leader := self.objects("region", "list")[0]["leader"]) not in by_id:
+        while (leader := self.regions()[0]["leader"]) not in by_id:
             self.insist("put", "a", "1")
         return by_id[leader]
 

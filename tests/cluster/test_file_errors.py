@@ -132,8 +132,7 @@ class FileErrorsTest(UndoTest):
         self.put_users(3)
         expected = self.must("dump")
         self.wait_for_backup()
-        backup.kill()
-        backup.wait()
+        self.stop(backup)
 
         def ends(output: str) -> list[str | None]:
             return [json.loads(line).get("to") for line in output.splitlines()]
@@ -151,8 +150,7 @@ class FileErrorsTest(UndoTest):
         self.must("delete", "user/", "--prefix")
         last = self.timestamp()
         self.wait_for_backup()
-        backup.kill()
-        backup.wait()
+        self.stop(backup)
         for hold in self.objects("gc", "show")[0]["backups"]:
             self.insist("gc", "release", hold["name"])
         self.collect()

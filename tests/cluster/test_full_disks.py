@@ -1,6 +1,5 @@
 """Tests the ways out of full disks. A reserve that no disk has makes a server count as full."""
 
-import json
 import random
 import shutil
 import subprocess
@@ -11,15 +10,13 @@ HUGE_RESERVE = ["--raft.disk-reserve", "1048576GiB"]
 
 
 def is_full(server):
-    return bool(json.loads(server.page("/status"))["store"]["refuses_writes"])
+    return bool(server.json("/status")["store"]["refuses_writes"])
 
 
 class FullDiskTest(ClusterTest):
     def fill(self, *servers):
         for server in servers:
-            server.kill()
-            server.flags += HUGE_RESERVE
-            server.start()
+            server.restart(*HUGE_RESERVE)
         self.wait_until(lambda: all(map(is_full, servers)))
 
     def assert_refused(self, *words):
@@ -57,13 +54,8 @@ class FullDiskTest(ClusterTest):
         self.fill(*old)
         self.insist("delete", "missing")  # The followers are full, too.
         new = {self.add_store().id() for _ in old}
-
-        def places():
-            regions = self.objects("region", "list")
-            return {peer["store"] for region in regions for peer in region["peers"]}
-
         self.insist("store", "offline", old[0].id())
-        self.wait_until(lambda: places() == new)
+        self.wait_until(lambda: {peer["store"] for peer in self.peers()} == new)
         self.insist("put", "b", "2")
         self.assertEqual(self.insist("get", "a"), "1\n")
 
@@ -71,7 +63,7 @@ class FullDiskTest(ClusterTest):
         self.begin()
         self.fill(*self.stores[1:])
         leader = self.stores[0].id()
-        self.wait_until(lambda: self.objects("region", "list")[0]["leader"] == leader)
+        self.wait_until(lambda: self.regions()[0]["leader"] == leader)
         self.assert_refused("--deadline", "2s", "put", "b", "1")
         self.assertIn("for a majority", self.last.stderr)
         self.insist("delete", "a")
@@ -87,7 +79,7 @@ class FullDiskTest(ClusterTest):
         self.insist("scheduler", "config", "replicas", 1)
         small = self.add_store("--raft.disk-reserve", "32MiB")
         self.insist("store", "offline", self.stores[0].id())
-        self.wait_until(lambda: self.objects("region", "list")[0]["leader"] == small.id())
+        self.wait_until(lambda: self.regions()[0]["leader"] == small.id())
 
         values = random.Random(1)
         lines = (f"log/{key:05}\t{values.randbytes(2000).hex()}\n" for key in range(16_000))

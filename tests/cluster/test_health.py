@@ -1,6 +1,5 @@
 """Compares the reported health with what clients see, when disks and clocks go wrong."""
 
-import json
 import re
 
 from .cluster import ClusterTest
@@ -33,7 +32,7 @@ class HealthTest(ClusterTest):
         self.assertEqual(self.ctl("--deadline", "2s", "put", "a", "2").returncode, 2)
 
         def shows_outage():
-            cluster = json.loads(self.scheduler.page("/cluster"))["cluster"]
+            cluster = self.scheduler.json("/cluster")["cluster"]
             named = {one["id"] for one in cluster["stores"] if "for its disk" in one["trouble"]}
             return cluster["unavailable"] == 1 and named == hung
 
@@ -41,7 +40,7 @@ class HealthTest(ClusterTest):
         self.wait_for_text("no majority without stores", "doctor")
         self.assertEqual(self.last.returncode, 1)
         self.assertNotIn("recover", self.last.stdout)
-        self.assertFalse(json.loads(stores[slow].page("/status"))["serving"])
+        self.assertFalse(stores[slow].json("/status")["serving"])
         self.assertIn("the disk is slow", stores[slow].log())
         for store in hung:
             stores[store].fault("sync", 0)

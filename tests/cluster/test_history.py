@@ -189,8 +189,7 @@ class HistoryCase(ClusterTest):
 
     def restart(self, *servers):
         for server in servers:
-            server.kill()
-            server.start()
+            server.restart()
         self.insist("scan", "--count")
 
 
@@ -275,13 +274,7 @@ class CellsTest(HistoryCase):
 
     def recovery(self):
         readers = Readers(self, "recovery", holds=True)
-        self.wait_until(
-            lambda: (
-                not any(
-                    peer["lag"] for one in self.objects("region", "list") for peer in one["peers"]
-                )
-            )
-        )
+        self.wait_until(lambda: not any(peer["lag"] for peer in self.peers()))
         lost = [store.id() for store in self.stores[1:]]
         for store in self.stores[1:]:
             store.kill()
@@ -360,7 +353,7 @@ class BreaksTest(HistoryCase):
         before = self.timestamp()
         self.expect_success(self.destroy(b""))
         self.wait_for_check_ins()
-        cluster = json.loads(self.stores[0].page("/status"))["store"]["cluster_id"]
+        cluster = self.stores[0].json("/status")["store"]["cluster_id"]
         self.scheduler.lose()
         self.scheduler.flags += ["--cluster.id", str(cluster)]
         self.scheduler.start()

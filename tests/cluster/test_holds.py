@@ -10,18 +10,12 @@ class HoldsTest(ClusterTest):
     def state(self):
         return self.objects("gc", "show")[0]
 
-    def restart_store(self, *flags):
-        self.stores[0].kill()
-        self.stores[0].flags += flags
-        self.stores[0].start()
-
     def test_a_hold_survives_the_scheduler_and_stops_the_stores(self):
         self.begin(stores=1)
         held = self.objects("gc", "hold", "report", "--ttl", "1h")[0]["holds"][0]["timestamp"]
         self.insist("put", "a", "2")
-        self.scheduler.kill()
-        self.scheduler.start()
-        self.restart_store("--txn.keep-versions", "10s")
+        self.scheduler.restart()
+        self.stores[0].restart("--txn.keep-versions", "10s")
         self.insist("gc", "run", "--before", "0s")
         self.assertEqual(self.state()["safe_point"], held)
         self.assertRegex(self.insist("gc", "show"), r"report .* UTC +yes +in \d+ s")
@@ -36,7 +30,7 @@ class HoldsTest(ClusterTest):
 
     def test_the_manual_mode_deletes_nothing_until_it_is_asked(self):
         self.begin(stores=1)
-        self.restart_store("--txn.keep-versions", "10s", "--txn.manual-gc", "true")
+        self.stores[0].restart("--txn.keep-versions", "10s", "--txn.manual-gc", "true")
         before = self.state()
         first = self.timestamp()
         self.insist("put", "a", "2")
@@ -61,10 +55,6 @@ class JobHoldsTest(HistoryCase):
         """Returns the seconds that each hold has left."""
         holds = self.objects("gc", "show")[0]["holds"]
         return {hold["name"]: hold["ttl_seconds"] for hold in holds if hold["name"]}
-
-    def with_fault(self, name: str, number: int) -> list[str]:
-        self.file(f"{name}.{name}", str(number))
-        return ["env", f"LD_PRELOAD={self.root}/faults.so", f"FAULTS={self.root}/{name}"]
 
     def collect(self) -> str:
         self.insist("put", "z", self.timestamp())

@@ -53,9 +53,7 @@ class LargeDataTest(ClusterTest):
 
     def test_a_skipped_region_is_collected_again_after_a_write(self):
         self.begin(stores=1)
-        self.stores[0].kill()
-        self.stores[0].flags += ["--txn.keep-versions", "10s"]
-        self.stores[0].start()
+        self.stores[0].restart("--txn.keep-versions", "10s")
         self.insist("put", "a", "replaced")
         self.wait_until(lambda: self.total("tinykv_txn_gc_skipped_total") > 5)
         self.assertIn("replaced", self.insist("mvcc", "a"))

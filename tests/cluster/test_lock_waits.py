@@ -50,7 +50,7 @@ class LockWaitsTest(ClusterTest):
 
     def test_an_orderly_stop_keeps_a_lock_that_is_only_in_memory(self) -> None:
         self.begin()
-        leader_id = self.objects("region", "list")[0]["leader"]
+        leader_id = self.regions()[0]["leader"]
         leader = next(store for store in self.stores if store.id() == leader_id)
         first, second = Session(self), Session(self)
         self.assertEqual(first.ask("get-for-update a"), "1")

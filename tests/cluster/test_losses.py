@@ -1,6 +1,5 @@
 """Follows docs/operate/recovery.md."""
 
-import json
 import re
 import shutil
 
@@ -16,18 +15,14 @@ class LossTest(ClusterTest):
         self.insist("load", "-", typed=PAIRS + "gone\t1\n")
         self.insist("delete", "gone")
         self.insist("load", "-", "--cf", "lock", typed=RAW_PAIRS)
-        self.wait_until(
-            lambda: all(
-                peer["lag"] == 0 for one in self.objects("region", "list") for peer in one["peers"]
-            )
-        )
+        self.wait_until(lambda: all(peer["lag"] == 0 for peer in self.peers()))
 
     def test_a_store_that_was_lost_with_the_scheduler_is_replaced(self):
         self.begin()
         self.wait_for_check_ins()
         lost = self.stores.pop()
         old = lost.id()
-        number = json.loads(self.scheduler.page("/status"))["scheduler"]["cluster_id"]
+        number = self.scheduler.json("/status")["scheduler"]["cluster_id"]
         lost.lose()
         self.scheduler.lose()
         self.scheduler.flags += ["--cluster.id", str(number)]
@@ -68,7 +63,7 @@ class LossTest(ClusterTest):
         self.assertEqual(dumped, PAIRS)
         self.assertEqual(self.insist("dump", "--cf", "lock"), RAW_PAIRS)
         self.split("c")
-        _, new, old = (region["region"] for region in self.objects("region", "list"))
+        _, new, old = (region["region"] for region in self.regions())
         self.assertGreater(new, old)
         self.wait_until(lambda: "s ahead of the date" in self.insist("doctor"))
 

@@ -19,7 +19,7 @@ class MistakeTest(ClusterTest):
         self.wait_for_check_ins()
         self.scheduler.start_from_copy()
         self.split("f")
-        _, new, old = (region["region"] for region in self.objects("region", "list"))
+        _, new, old = (region["region"] for region in self.regions())
         self.assertGreater(new, old + 1000)
         self.assertEqual(self.objects("scheduler", "config")[0]["replicas"], 5)
         self.assertEqual(self.insist("get", "a"), "1\n")
@@ -34,7 +34,7 @@ class MistakeTest(ClusterTest):
         for store in self.stores:
             store.kill()
         self.scheduler.start_from_copy()
-        self.wait_until(lambda: json.loads(self.scheduler.page("/status"))["uptime_seconds"] > 11)
+        self.wait_until(lambda: self.scheduler.json("/status")["uptime_seconds"] > 11)
         with ThreadPoolExecutor() as pool:
             joining = pool.submit(self.add_store)
             log = self.root / "store-3.log"
@@ -67,10 +67,10 @@ class MistakeTest(ClusterTest):
         ids = [older.id(), newer.id()]
         self.insist("region", "move", 1, *ids)
         self.wait_until(
-            lambda: [
-                [peer["store"] for peer in one["peers"]] for one in self.objects("region", "list")
-            ]
-            == [[ids[1]], [ids[0]]]
+            lambda: (
+                [[peer["store"] for peer in one["peers"]] for one in self.regions()]
+                == [[ids[1]], [ids[0]]]
+            )
         )
         for store in self.stores:
             store.copy()
@@ -123,7 +123,7 @@ class MistakeTest(ClusterTest):
         self.wait_for_doctor(f"this is store {self.stores[0].id()}")
         for _ in range(4):  # The region reports meanwhile.
             self.wait_for_check_ins()
-        self.assertEqual(len(self.objects("region", "list")[0]["peers"]), 1)
+        self.assertEqual(len(self.regions()[0]["peers"]), 1)
         self.insist("put", "b", "2")
         raw = self.add_store(stage=3)
         self.assertEqual(raw.process.wait(60), 1)
@@ -142,8 +142,8 @@ class MistakeTest(ClusterTest):
         current.kill()
         old.start_from_copy()
         behind.start()
-        self.wait_until(lambda: json.loads(behind.page("/status"))["uptime_seconds"] > 5)
-        self.assertIn("waits until the scheduler", json.loads(old.page("/status"))["error"])
+        self.wait_until(lambda: behind.json("/status")["uptime_seconds"] > 5)
+        self.assertIn("waits until the scheduler", old.json("/status")["error"])
         self.scheduler.start()
         self.assertEqual(old.process.wait(60), 1)
         current.start()
@@ -151,13 +151,7 @@ class MistakeTest(ClusterTest):
 
     def test_an_unreachable_member_does_not_stop_the_scheduler(self):
         self.begin()
-        cluster = json.loads(self.scheduler.page("/status"))["scheduler"]["cluster_id"]
-        member = self.cluster.add_server("member", "tinyscheduler-server")
-        members = f"1={self.scheduler.address},2={HOST}:{free_ports(2)}"
-        member.flags += ["--cluster.stores", members, "--cluster.store-id", "2"]
-        member.flags += ["--cluster.join", "true", "--cluster.id", str(cluster)]
-        member.start()
-        self.insist("--address", self.scheduler.address, "region", "add-peer", 1, 2)
+        self.join_scheduler(announced=f"{HOST}:{free_ports(2)}")
         self.wait_for_doctor("member 2 of the scheduler does not work")
         self.wait_for_check_ins()  # These need a leader.
         self.follow("Replacing a scheduler", SCHEDULER=self.scheduler.address, MEMBER=2)
@@ -166,7 +160,7 @@ class MistakeTest(ClusterTest):
     def test_an_old_member_of_the_scheduler_is_reported(self):
         # A new leader would bring the member up to date.
         self.begin(schedulers=3, flags=["--raft.election-ticks", "50"])
-        leads = [json.loads(one.page("/status"))["scheduler"]["leads"] for one in self.schedulers]
+        leads = [one.json("/status")["scheduler"]["leads"] for one in self.schedulers]
         follower = leads.index(False)
         self.schedulers[follower].copy()
         self.wait_for_check_ins()

@@ -83,8 +83,7 @@ class ObjectStorageTest(UndoTest):
         self.type(self.upload)
 
         # The new file CONTINUOUS has the size of the old one.
-        backup.kill()
-        backup.wait()
+        self.stop(backup)
         backup = self.start_backup("--keep", "9d")
         self.commit("put b 2", "delete user/00007")
         self.wait_for_backup()
@@ -96,8 +95,7 @@ class ObjectStorageTest(UndoTest):
         for text in (SECRET_VALUE, "CONTINUOUS", "changes-", "cluster"):
             self.assertNotIn(text, stored)
 
-        backup.kill()
-        backup.wait()
+        self.stop(backup)
         shutil.rmtree(self.root / "backup")
         (self.root / "rclone.conf").unlink()
         self.replace_cluster(1)

@@ -102,7 +102,7 @@ class HandoverTest(ClusterTest):
     PATIENT = ("--shutdown-patience", "100s")
 
     def leaders(self):
-        return [region["leader"] for region in self.objects("region", "list")]
+        return [region["leader"] for region in self.regions()]
 
     def test_a_store_hands_over_its_regions(self):
         self.begin(store_flags=self.PATIENT)
@@ -124,11 +124,9 @@ class HandoverTest(ClusterTest):
     def test_a_write_without_a_majority_does_not_hold_up_a_stop(self):
         self.begin()
         first, *others = self.stores
-        first.kill()
         # Raft itself gives the write up only after several of these election timeouts.
-        first.flags += ("--raft.election-ticks", "10000", "--shutdown-patience", "1s")
-        first.start()
-        number, region = first.id(), self.objects("region", "list")[0]["region"]
+        first.restart("--raft.election-ticks", "10000", "--shutdown-patience", "1s")
+        number, region = first.id(), self.regions()[0]["region"]
 
         def leads():
             self.ctl("region", "transfer", region, number)
@@ -156,7 +154,7 @@ class HandoverTest(ClusterTest):
         self.assertEqual(listed["state"], "silent")
 
     def first_store(self):
-        cluster = json.loads(self.scheduler.page("/cluster")).get("cluster") or {}
+        cluster = self.scheduler.json("/cluster").get("cluster") or {}
         return (cluster.get("stores") or [{}])[0]
 
     def test_the_leading_scheduler_hands_over(self):
@@ -164,7 +162,7 @@ class HandoverTest(ClusterTest):
         leads = []
 
         def has_leader():
-            pages = [json.loads(one.page("/status")) for one in self.schedulers]
+            pages = [one.json("/status") for one in self.schedulers]
             leads[:] = [page["scheduler"]["leads"] for page in pages]
             return leads.count(True) == 1
 
@@ -179,22 +177,14 @@ class MembersTest(ClusterTest):
     def test_a_store_outlives_its_configured_scheduler(self):
         self.begin(stores=1)
         first, store = self.scheduler, self.stores[0]
-        cluster = json.loads(first.page("/status"))["scheduler"]["cluster_id"]
-        members = f"1={first.address}"
-        for number in (2, 3):
-            added = self.cluster.add_server(f"scheduler-{number}", "tinyscheduler-server")
-            members += f",{number}={added.address}"
-            added.flags += ["--cluster.store-id", str(number), "--cluster.stores", members]
-            added.flags += ["--cluster.join", "true", "--cluster.id", str(cluster)]
-            added.start()
-            self.insist("--address", first.address, "region", "add-peer", 1, number)
+        self.join_scheduler()
+        added = self.join_scheduler()
         self.wait_until(lambda: first.log().count("votes now") == 2)
         saved = store.data / "SCHEDULERS"
         self.wait_until(lambda: saved.exists() and added.address in saved.read_text())
         first.kill()
         self.insist("put", "a", "2")
-        store.kill()
-        store.start()
+        store.restart()
         self.insist("put", "a", "3")
 
     def test_a_damaged_file_is_replaced(self):

@@ -1,7 +1,5 @@
 """Raw keys next to transactions, on real servers."""
 
-import shutil
-
 from .cluster import ClusterTest
 
 FAMILIES = ("default", "lock", "write")
@@ -29,8 +27,7 @@ class RawKeysTest(ClusterTest):
 
     def lose_cluster(self):
         for server in (self.scheduler, *self.stores):
-            server.kill()
-            shutil.rmtree(server.data, ignore_errors=True)
+            server.lose()
 
     def check_expiry(self):
         self.must("raw", "put", "brief", "1", "--ttl", "500ms", "--cf", "lock")
@@ -94,21 +91,17 @@ class RawKeysTest(ClusterTest):
         before = self.dumps()
         self.add_store()
         self.add_store()
-        self.scheduler.kill()
-        self.scheduler.flags += ["--scheduler.merge-delay", "1s"]
-        self.scheduler.start()
-        self.wait_until(lambda: len(self.objects("region", "list")) == 1)
+        self.scheduler.restart("--scheduler.merge-delay", "1s")
+        self.wait_until(lambda: len(self.regions()) == 1)
         self.insist("doctor")
         self.stores[0].lose()
         self.assertEqual(self.dumps(), before)
 
     def test_raw_keys_alone_make_a_region_split(self):
         self.begin(stores=1)
-        self.stores[0].kill()
-        self.stores[0].flags += ["--cluster.region-bytes", "64KiB"]
-        self.stores[0].start()
+        self.stores[0].restart("--cluster.region-bytes", "64KiB")
         self.must("load", "-", "--cf", "lock", typed=lines("v" * 100, 2000))
-        self.wait_until(lambda: len(self.objects("region", "list")) > 2)
+        self.wait_until(lambda: len(self.regions()) > 2)
         self.assertEqual(self.must("dump", "--cf", "lock"), lines("v" * 100, 2000))
 
     def test_backups_have_raw_keys(self):

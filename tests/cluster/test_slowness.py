@@ -1,7 +1,6 @@
 """Opens the dashboard of a real cluster in a browser, while a key is hot or a disk is slow."""
 
 import html
-import json
 import re
 import threading
 import time
@@ -17,7 +16,7 @@ HOT_KEY = "<b>counter</b>"
 @needs_browser
 class SlownessTest(ClusterTest):
     def load(self):
-        return json.loads(self.scheduler.page("/load"))
+        return self.scheduler.json("/load")
 
     def open(self, server, query=""):
         """Returns a page after its first answers, for which a follower may lead to the leader."""
@@ -59,10 +58,10 @@ class SlownessTest(ClusterTest):
         self.split("<", "=")
         for _ in range(4):
             self.keep_writing(HOT_KEY)
-        self.wait_until(lambda: json.loads(self.scheduler.page("/load-history"))["ranges"])
+        self.wait_until(lambda: self.scheduler.json("/load-history")["ranges"])
         self.wait_until(lambda: self.load()["hot_key"] and self.load()["contended_key"])
         self.assertRegex(self.causes(), f"for a lock.* “{HOT_KEY}” on store")
-        busiest = json.loads(self.scheduler.page("/load-history"))["ranges"][0]
+        busiest = self.scheduler.json("/load-history")["ranges"][0]
         self.assertEqual((busiest["start"], busiest["end"]), ("<", "="))
         for server in (self.scheduler, self.stores[0]):
             metrics = server.page("/metrics")
@@ -100,7 +99,7 @@ class SlownessTest(ClusterTest):
         self.begin(stores=1, schedulers=3)
 
         def views():
-            return [json.loads(member.page("/cluster")) for member in self.schedulers]
+            return [member.json("/cluster") for member in self.schedulers]
 
         self.wait_until(lambda: len({view["leader"] for view in views()} - {0}) == 1)
         follower = self.schedulers[views()[0]["leader"] % 3]

@@ -18,19 +18,14 @@ SHAPES = {
 class SplitsTest(ClusterTest):
     def begin_alone(self, *flags, stage=4):
         """Starts one store, which keeps little in its memtable."""
-        self.begin_scheduler()
-        store = self.add_store("--engine.memtable-bytes", "64KiB", *flags, stage=stage)
-        self.insist("put", "a", "1")
-        return store
+        self.begin(stores=1, stage=stage, store_flags=("--engine.memtable-bytes", "64KiB", *flags))
+        return self.stores[0]
 
     def load(self, keys):
         generator = random.Random(1)
         text = "".join(f"{key}\t{generator.randbytes(1000).hex()}\n" for key in keys)
         (self.root / "pairs").write_text(text)
         self.insist("load", "pairs")
-
-    def regions(self):
-        return self.objects("region", "list")
 
     def test_doctor_takes_no_split_for_an_outage(self):
         self.begin()

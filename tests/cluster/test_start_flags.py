@@ -1,14 +1,6 @@
 """Leaves flags on that were meant for one start."""
 
-import json
-
-from tests import harness
-
 from .cluster import ClusterTest
-
-
-def status_of(server):
-    return json.loads(server.page("/status"))
 
 
 class StartFlagsTest(ClusterTest):
@@ -28,12 +20,7 @@ class StartFlagsTest(ClusterTest):
 
     def test_a_scheduler_that_has_lost_its_disk_does_not_join_again(self):
         self.begin()
-        cluster = status_of(self.scheduler)["scheduler"]["cluster_id"]
-        member = self.cluster.add_server("member", "tinyscheduler-server")
-        member.flags += harness.member_flags(2, [self.scheduler, member])
-        member.flags += ["--cluster.join", "true", "--cluster.id", str(cluster)]
-        member.start()
-        self.insist("--address", self.scheduler.address, "region", "add-peer", 1, 2)
+        member = self.join_scheduler()
         self.wait_until(lambda: "a learner votes now" in self.scheduler.log())
         member.lose()
         member.spawn()

@@ -1,7 +1,6 @@
 """Starts and watches servers as systemd, Docker and Kubernetes do."""
 
 import contextlib
-import json
 import select
 import shutil
 import signal
@@ -129,7 +128,7 @@ class SupervisorTest(ClusterTest):
         for server in self.cluster.servers:
             server.spawn()
         self.wait_for_readiness(200, *self.cluster.servers)
-        leads = [json.loads(one.page("/status"))["scheduler"]["leads"] for one in schedulers]
+        leads = [one.json("/status")["scheduler"]["leads"] for one in schedulers]
         follower = schedulers[leads.index(False)]
         follower.copy()
         self.wait_for_check_ins()

@@ -41,6 +41,11 @@ class UndoTest(BackupSteps):
         self.wait_for_backup()
         return backup
 
+    def stop(self, backup):
+        """Kills a backup, and returns its messages."""
+        backup.kill()
+        return backup.communicate()[1]
+
     def spans(self, folder="backup"):
         objects = map(json.loads, self.ctl("--json", "verify-backup", folder).stdout.splitlines())
         return [(int(one["from"]), int(one["to"])) for one in objects if "from" in one]
@@ -178,8 +183,7 @@ class ContinuousTest(UndoTest):
         for number in range(4):
             backup = self.start_backup("--full-every", "2s")
             moment = self.commit(f"put b {number}", f"put y {number}", f"delete k{number - 1}")
-            backup.kill()
-            backup.wait()
+            self.stop(backup)
             moments[moment] = self.data()
             moment = self.commit(f"put k{number} {'x' * 300}")
             moments[moment] = self.data()
@@ -205,8 +209,7 @@ class ContinuousTest(UndoTest):
         self.assertEqual(self.data(), moments[moment])
         self.wait_for_backup()
         self.assertEqual(self.data("--backup", "backup", "--at", "latest"), moments[moment])
-        backup.kill()
-        self.assertIn("restored from a backup", backup.communicate()[1])
+        self.assertIn("restored from a backup", self.stop(backup))
 
     def test_a_backup_that_was_away_too_long_begins_again(self):
         self.begin(stores=1)
@@ -215,8 +218,7 @@ class ContinuousTest(UndoTest):
         first = self.timestamp()
         last = self.commit("put user/a bad", "put user/b bad")
         self.wait_for_backup()
-        backup.kill()
-        backup.wait()
+        self.stop(backup)
         self.commit("put user/b good")
         self.collect()
         self.start_backup()
@@ -230,8 +232,7 @@ class ContinuousTest(UndoTest):
         self.begin(stores=1)
         backup = self.start_backup()
         self.wait_until(lambda: len(list(self.root.glob("backup/changes-*/*.sst"))) > 3)
-        backup.kill()
-        backup.wait()
+        self.stop(backup)
         segment = sorted(self.root.glob("backup/changes-*/*.sst"))[-2]
         segment.unlink()
         self.assertEqual(self.spans()[-1][1], int(segment.name.split("-")[0]))
@@ -240,9 +241,7 @@ class ContinuousTest(UndoTest):
 
     def test_a_missing_identity_loses_no_data(self):
         self.begin(stores=1)
-        backup = self.start_backup()
-        backup.kill()
-        backup.wait()
+        self.stop(self.start_backup())
         (self.root / "backup/CONTINUOUS").unlink()
         self.assertIn("\nno data is lost, but", self.ctl("verify-backup", "backup").stdout)
         self.assertEqual(self.last.returncode, 1)

@@ -119,11 +119,7 @@ class UpgradeTest(ClusterTest):
         server.program = programs / server.program.name
         server.start()
         self.wait_until(
-            lambda: all(
-                peer["lag"] is not None and peer["lag"] < 20
-                for region in self.objects("region", "list")
-                for peer in region["peers"]
-            )
+            lambda: all(peer["lag"] is not None and peer["lag"] < 20 for peer in self.peers())
         )
         self.insist("doctor")
 
