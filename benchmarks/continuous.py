@@ -13,8 +13,9 @@ from tinykv.console import Step
 from tinykv.process import processor_seconds
 
 from tests.clients.driver import Driver
-from tests.harness import NODES, Cluster, pids_of
+from tests.harness import pids_of
 from .apps.job import GENERATOR
+from .apps.rounds import NO_SPLITS_BY_LOAD, default_cluster
 from .loading import write_records
 from .usage import peak_memory_bytes
 
@@ -50,11 +51,8 @@ class Subject:
     """A cluster whose regions stay as they are, the load `rows`, and perhaps a backup."""
 
     def __init__(self, programs: Path, folder: Path, stack: contextlib.ExitStack) -> None:
-        self.cluster = cluster = Cluster(programs, folder, stack)
+        self.cluster = cluster = default_cluster(programs, folder, stack, *NO_SPLITS_BY_LOAD)
         self.backup = folder / "backup"
-        cluster.start(*cluster.add_schedulers(1, "--scheduler.merge-region-bytes", 0))
-        cluster.start(*(cluster.add_store("--cluster.region-requests", 0) for _ in range(NODES)))
-        cluster.wait_until_settled()
         words = ["generate", "tinykv", *cluster.addresses().split(","), f"--rows={ROWS}"]
         self.generator = Driver([programs / GENERATOR, *words, "--warehouses=1"], folder / "log")
         stack.callback(self.generator.kill)

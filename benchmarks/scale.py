@@ -171,8 +171,8 @@ def measure_space(client: Client, folder: Path) -> Space:
             time.sleep(1)
 
 
-def loads_table(loads: Sequence[Load]) -> str:
-    """Returns a table of the loads."""
+def loads_text(loads: Sequence[Load]) -> str:
+    """Returns a table of the loads, and compares them with the first."""
     lines = ["load  records/s  written/loaded  read p50 ms  read p99 ms  peak MiB  regions"]
     lines[0] += "  stores' s  compactions' s"
     lines += [
@@ -181,17 +181,11 @@ def loads_table(loads: Sequence[Load]) -> str:
         f"{load.regions:8} {load.store_seconds:10.1f} {load.engine_seconds:15.1f}"
         for number, load in enumerate(loads, 1)
     ]
-    return "\n".join(lines)
-
-
-def loads_text(loads: Sequence[Load]) -> str:
-    """Returns a table of the loads, and compares them with the first."""
     rate = loads[-1].records_per_second / loads[0].records_per_second
     slowest = min(load.records_per_second for load in loads) / loads[0].records_per_second
     written = loads[-1].written_per_byte
     seconds = sum(load.store_seconds for load in loads)
-    lines = [
-        loads_table(loads),
+    lines += [
         f"the last load has {rate:.2f} of the rate of the first",
         f"a store writes {written:.1f} bytes for each of its bytes",
         f"flushes and compactions take {sum(load.engine_seconds for load in loads):.0f} of the "

@@ -92,11 +92,6 @@ def agreed(reports: Sequence[dict | None]) -> int:
     return members.index(leader) + 1
 
 
-def leader_of(nodes: Sequence[Server]) -> int:
-    """Asks all servers for the leader. Returns its number, or 0 if they do not agree."""
-    return agreed([status(node.status) for node in nodes])
-
-
 def wait_for_leader(nodes: Sequence[Server]) -> int:
     """Waits until all servers agree on a leader, and returns its number."""
 
@@ -105,6 +100,6 @@ def wait_for_leader(nodes: Sequence[Server]) -> int:
             if node.process.poll() is not None:
                 how = f"ended with status {node.process.returncode} at its start"
                 raise Failure(f"{node.name} {how}", server.tail(node.log_file))
-        return leader_of(nodes)
+        return agreed([status(node.status) for node in nodes])
 
     return wait_for("etcd has elected a leader", find, lambda: server.tail(nodes[0].log_file))

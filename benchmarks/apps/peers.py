@@ -97,10 +97,7 @@ def start_postgres(
     pids = []
     for address, home in zip(addresses, folders, strict=True):
         settings = {**shared, "listen_addresses": address.host, "port": str(address.port)}
-        child = postgres.serve(
-            program.parent, home, settings, lambda child: stack.callback(postgres.end, child)
-        )
-        pids.append(child.pid)
+        pids.append(postgres.serve(program.parent, home, settings, stack))
     return Servers(list(map(str, addresses)), pids)
 
 

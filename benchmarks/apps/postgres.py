@@ -7,7 +7,8 @@ import pwd
 import signal
 import subprocess
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
+from contextlib import ExitStack
 from pathlib import Path
 
 from tinykv.cluster import server
@@ -45,19 +46,14 @@ def create(programs: Path, folder: Path) -> None:
         folder.parent.chmod(0o711)  # The server must be able to reach its folder.
     data = folder / "data"
     words = ["--pgdata", data, "--username=postgres", "--auth=trust", "--encoding=UTF8"]
-    run([programs / "initdb", *words, "--no-locale", "--no-sync"], folder, user)
+    command = [programs / "initdb", *words, "--no-locale", "--no-sync"]
+    done = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False, **user)
+    if done.returncode != 0:
+        raise Failure("initdb has failed", done.stdout + done.stderr)
 
 
-def serve(
-    programs: Path,
-    folder: Path,
-    settings: Mapping[str, str],
-    watch: Callable[[subprocess.Popen], object],
-) -> subprocess.Popen:
-    """Starts a server for the database in `folder`, and waits until it serves.
-
-    Passes the child process to `watch` at once.
-    """
+def serve(programs: Path, folder: Path, settings: Mapping[str, str], stack: ExitStack) -> int:
+    """Starts a server for the database in `folder`. Returns its process id once it serves."""
     words = [word for pair in settings.items() for word in ("-c", "=".join(pair))]
     log = folder / "postgres.log"
     with log.open("ab") as output:
@@ -70,28 +66,14 @@ def serve(
             start_new_session=True,
             **other_user(),
         )
-    watch(child)
+    stack.callback(end, child)
     where = ["-h", settings["listen_addresses"], "-p", settings["port"]]
-    wait(child, [programs / "pg_isready", "-q", *where], log)
-    return child
-
-
-def run(command: list, folder: Path, user: Mapping[str, object]) -> None:
-    """Runs a program in `folder`. Errors: Failure with its output."""
-    result = subprocess.run(
-        command, cwd=folder, capture_output=True, text=True, check=False, **user
-    )
-    if result.returncode != 0:
-        raise Failure(f"{Path(command[0]).name} has failed", result.stdout + result.stderr)
-
-
-def wait(child: subprocess.Popen, is_ready: list, log: Path) -> None:
-    """Waits until the server accepts connections."""
     deadline = time.monotonic() + START_SECONDS_MAX
-    while subprocess.run(is_ready, check=False).returncode:
+    while subprocess.run([programs / "pg_isready", "-q", *where], check=False).returncode:
         if child.poll() is not None or time.monotonic() > deadline:
             raise Failure("PostgreSQL has not started", server.tail(log))
         time.sleep(server.POLL_SECONDS)
+    return child.pid
 
 
 def end(child: subprocess.Popen) -> None:

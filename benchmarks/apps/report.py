@@ -144,6 +144,12 @@ def table(results: Sequence[Result]) -> str:
     return "\n".join(text)
 
 
+def cell(value: float | list[float] | None, form: str) -> str:
+    """Formats a number or an interval."""
+    ends = value if isinstance(value, list) else [] if value is None else [value]
+    return " to ".join(format(end, form) for end in ends)
+
+
 def details(result: Result) -> list[str]:
     """Returns a table with a column for each system: the spread, and the costs of a commit."""
     lines = [line for line in lines_of(result) if "ops_per_second" in line]
@@ -151,11 +157,6 @@ def details(result: Result) -> list[str]:
 
     def text_line(label: str, cells: Sequence[str]) -> str:
         return f"{label:32}{''.join(cell.rjust(18) for cell in cells)}".rstrip()
-
-    def cell(value: float | list[float] | None, form: str) -> str:
-        if isinstance(value, list):
-            return " to ".join(format(end, form) for end in value)
-        return "" if value is None else format(value, form)
 
     spreads = [
         text_line(f"  {label}", [cell(line.get(field), form) for line in lines])

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from .job import ETCD, OURS, POSTGRES, ROWS
-from .report import Line
+from .report import Line, cell
 
 # The title, the system, the field and the format of each column with numbers.
 COLUMNS = (
@@ -20,12 +20,6 @@ COLUMNS = (
     ("ratio of the busiest servers", POSTGRES, "busiest_ratio", ".2f"),
     ("ratio to etcd", ETCD, "ratio", ".2f"),
 )
-
-
-def cell(value: float | list[float] | None, form: str) -> str:
-    """Formats a number or an interval."""
-    ends = value if isinstance(value, list) else [] if value is None else [value]
-    return " to ".join(format(end, form) for end in ends)
 
 
 def table(lines: Sequence[Line]) -> str:
