@@ -139,53 +139,43 @@ class PeersTest(ServersTest):
 
 
 class CommandTest(ServersTest):
+    def rows(self, *words, delay_ms=0, rounds=1):
+        """Runs the command with short rounds and without peers. Returns the rows of --json."""
+        file = self.root / "rows.json"
+        words += (f"--programs={BIN}", f"--json={file}", f"--delays={delay_ms}", "--against=none")
+        words += ("--keys=1000", f"--rounds={rounds}", "--seconds=1")
+        self.assertEqual(command.bench(self.workspace, words), 0)
+        return json.loads(file.read_text())["rows"]
+
     def test_two_builds_are_compared_and_nothing_is_left(self):
         delay_ms = 0 if delay.obstacle() else 1  # The command fails unless packets are delayed.
-        file = self.root / "rows.json"
-        words = [f"--programs={BIN}", f"--older={BIN}", f"--json={file}", f"--delays={delay_ms}"]
-        words += ["--only=raw-puts", "--against=none", "--keys=1000", "--concurrency=4"]
-        self.assertEqual(command.bench(self.workspace, [*words, "--rounds=1", "--seconds=1"]), 0)
-        ours, _, older = json.loads(file.read_text())["rows"]
+        words = [f"--older={BIN}", "--only=raw-puts", "--concurrency=4"]
+        ours, _, older = self.rows(*words, delay_ms=delay_ms)
         self.assertEqual(ours["delay_ms"], delay_ms)
         self.assertEqual(older["ratio"], ours["ops_per_second"] / older["ops_per_second"])
         self.assertEqual(list(self.workspace.state.iterdir()), [])
 
     def test_a_cluster_with_tls_is_compared_with_a_plain_one(self):
-        file = self.root / "rows.json"
-        words = [f"--programs={BIN}", f"--json={file}", "--delays=0", "--only=row-tls"]
-        words += ["--keys=1000", "--rounds=1", "--seconds=1"]
         with mock.patch.object(security, "create", wraps=security.create) as create:
-            self.assertEqual(command.bench(self.workspace, words), 0)
+            ours, plain = self.rows("--only=row-tls")
         self.assertEqual([call.args[0].parent.name for call in create.call_args_list], ["tinykv"])
-        ours, plain = json.loads(file.read_text())["rows"]
         self.assertGreater(ours["per_commit"]["requests"], 0)
         self.assertEqual(plain["ratio"], ours["ops_per_second"] / plain["ops_per_second"])
 
     def test_orders_across_regions_are_compared_with_those_in_one(self):
-        file = self.root / "rows.json"
-        words = [f"--programs={BIN}", f"--json={file}", "--delays=0", "--only=orders-tables"]
-        words += ["--warehouses=2", "--rounds=1", "--seconds=1"]
-        self.assertEqual(command.bench(self.workspace, words), 0)
-        ours, unsplit = json.loads(file.read_text())["rows"]
+        ours, unsplit = self.rows("--only=orders-tables", "--warehouses=2")
         self.assertEqual(ours["regions"], 4)
         self.assertGreater(ours["per_commit"]["requests"], unsplit["per_commit"]["requests"])
         self.assertIn("server_ratio", unsplit)
 
     def test_three_leaders_have_slow_syncs(self):
-        file = self.root / "rows.json"
-        words = [f"--programs={BIN}", f"--json={file}", "--delays=0", "--only=leaders-slow-sync"]
-        words += ["--against=none", "--keys=1000", "--rounds=1"]
-        self.assertEqual(command.bench(self.workspace, words), 0)
-        ours = json.loads(file.read_text())["rows"][0]
+        ours = self.rows("--only=leaders-slow-sync")[0]
         self.assertEqual(ours["regions"], 3)
         self.assertGreaterEqual(ours["p50_ms"], 200)
 
     def test_both_builds_have_all_costs_and_read_from_tables(self):
-        file = self.root / "rows.json"
-        words = [f"--programs={BIN}", f"--older={BIN}", f"--json={file}", "--delays=0"]
-        words += ["--only=orders", "--against=none", "--warehouses=1", "--concurrency=8"]
-        self.assertEqual(command.bench(self.workspace, [*words, "--rounds=2", "--seconds=1"]), 0)
-        lines = {line["subject"]: line for line in json.loads(file.read_text())["rows"]}
+        words = [f"--older={BIN}", "--only=orders", "--warehouses=1", "--concurrency=8"]
+        lines = {line["subject"]: line for line in self.rows(*words, rounds=2)}
         for build in ("tinykv", "older"):
             per_commit = lines[build]["per_commit"]
             self.assertEqual(list(per_commit), [name for name, _, _ in costs.COSTS])
