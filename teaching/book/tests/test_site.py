@@ -230,7 +230,3 @@ class SiteTest(ScratchTest):
             "断电": "index",
         }.items():
             self.assertIn(f"/zh/{page}.html", " ".join(self.search(words)), words)
-
-
-if __name__ == "__main__":
-    unittest.main()
