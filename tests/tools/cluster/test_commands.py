@@ -62,10 +62,19 @@ class RunningTest(ScratchTest):
             code = command()
         return code, text.getvalue()
 
-    def member(self) -> state.Member:
+    def members(self) -> list[state.Member]:
         running = state.load(self.workspace)
         assert running is not None
-        return running.members[0]
+        return running.members
+
+    def member(self, name: str = "") -> state.Member:
+        """Returns the member with this name, by default the first one."""
+        return next(member for member in self.members() if name in ("", member.name))
+
+    def kill_member(self, name: str = "") -> None:
+        member = self.member(name)
+        os.kill(member.pid, signal.SIGKILL)
+        server.gone_within(member, 10)
 
     def assert_nothing_left(self) -> None:
         self.assertIsNone(state.load(self.workspace))
@@ -113,8 +122,7 @@ class ClusterTest(RunningTest):
         self.assertEqual(default_stage(self.workspace), 4)
         self.up()
         self.assertEqual(default_stage(self.workspace), 1)
-        os.kill(self.member().pid, signal.SIGKILL)
-        server.gone_within(self.member(), 10)
+        self.kill_member()
         self.assertEqual(default_stage(self.workspace), 4)
 
     def test_a_second_up_prints_the_running_server(self) -> None:
@@ -190,8 +198,7 @@ class ClusterTest(RunningTest):
 
     def test_a_server_that_died_is_reported_with_its_log(self) -> None:
         self.up()
-        os.kill(self.member().pid, signal.SIGKILL)
-        server.gone_within(self.member(), 10)
+        self.kill_member()
         code, text = self.status()
         self.assertEqual(code, 1)
         self.assertIn("has died", text)
@@ -200,9 +207,7 @@ class ClusterTest(RunningTest):
 
     def test_up_restarts_a_dead_server(self) -> None:
         self.up()
-        first = self.member()
-        os.kill(first.pid, signal.SIGKILL)
-        server.gone_within(first, 10)
+        self.kill_member()
         with contextlib.redirect_stderr(io.StringIO()) as text:
             self.up()
         self.assertIn("had died", text.getvalue())
@@ -293,17 +298,6 @@ class StoresTest(RunningTest):
         )
         self.data = self.workspace.state / "stage2" / "data"
 
-    def members(self) -> list[state.Member]:
-        running = state.load(self.workspace)
-        assert running is not None
-        return running.members
-
-    def kill_store(self, number: int) -> state.Member:
-        member = self.members()[number - 1]
-        os.kill(member.pid, signal.SIGKILL)
-        server.gone_within(member, 10)
-        return member
-
     def assert_nothing_left(self) -> None:
         self.assertIsNone(state.load(self.workspace))
         for number in (1, 2, 3):
@@ -375,7 +369,7 @@ class StoresTest(RunningTest):
         self.assertIn("stage 2 is serving, store-1 leads", text)
         self.assertRegex(text, rf"store-1  {self.options.listen}  leader")
         self.assertEqual(text.count("follower"), 2)
-        self.kill_store(3)
+        self.kill_member("store-3")
         code, text = self.status()
         self.assertEqual(code, 1)
         self.assertIn("serving with servers missing, store-1 leads", text)
@@ -387,7 +381,7 @@ class StoresTest(RunningTest):
     def test_up_restarts_dead_stores(self) -> None:
         self.up()
         before = self.members()
-        self.kill_store(2)
+        self.kill_member("store-2")
         with contextlib.redirect_stderr(io.StringIO()) as text:
             self.up()
         self.assertIn("store-2", text.getvalue())
@@ -399,7 +393,7 @@ class StoresTest(RunningTest):
 
     def test_if_a_dead_store_does_not_start_the_others_keep_running(self) -> None:
         self.up()
-        self.kill_store(2)
+        self.kill_member("store-2")
         with mock.patch.dict(os.environ, {"FAKE_SERVER": "crash:2"}):
             with contextlib.redirect_stderr(io.StringIO()):
                 with self.assertRaisesRegex(Failure, "store-2: stage2-server was killed"):
@@ -408,7 +402,7 @@ class StoresTest(RunningTest):
 
     def test_down_also_removes_dead_stores(self) -> None:
         self.up()
-        self.kill_store(2)
+        self.kill_member("store-2")
         with contextlib.redirect_stderr(io.StringIO()) as text:
             self.assertEqual(self.down()[0], 0)
         self.assertIn("store-2", text.getvalue())

@@ -6,11 +6,10 @@ import contextlib
 import io
 import os
 import shutil
-import signal
 from pathlib import Path
 from unittest import mock
 
-from tinykv.cluster import address, group, plans, scheduled, server, state
+from tinykv.cluster import address, group, plans, scheduled, server
 from tinykv.cluster.up import add_store
 from tinykv.console import Failure, UsageError
 from tinykv.ports import free_ports
@@ -39,28 +38,13 @@ class ScheduledTest(RunningTest):
         self.file("build/release/bin/tinykv-ctl", f"#!/bin/sh\n{script}").chmod(0o755)
 
     def names(self) -> list[str]:
-        running = state.load(self.workspace)
-        assert running is not None
-        return [member.name for member in running.members if member.alive()]
+        return [member.name for member in self.members() if member.alive()]
 
     def flags(self, name: str) -> dict[str, str]:
-        running = state.load(self.workspace)
-        assert running is not None
-        return group.pairs(next(m.flags for m in running.members if m.name == name))
+        return group.pairs(self.member(name).flags)
 
     def add_store(self) -> str:
         return self.output(lambda: add_store(self.workspace, self.server))[1]
-
-    def kill_member(self, name: str) -> None:
-        running = state.load(self.workspace)
-        assert running is not None
-        member = next(member for member in running.members if member.name == name)
-        os.kill(member.pid, signal.SIGKILL)
-        server.gone_within(member, 10)
-
-    def assert_nothing_left(self) -> None:
-        self.assertIsNone(state.load(self.workspace))
-        self.assertIsNone(server.ask(self.options.status_listen))
 
     def test_the_product_of_stage_4_gets_a_raw_port(self) -> None:
         (self.workspace.root / "database/raw").mkdir(parents=True)

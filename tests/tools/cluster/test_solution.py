@@ -3,12 +3,10 @@
 import contextlib
 import dataclasses
 import io
-import os
-import signal
 from unittest import mock
 
 from tinykv import solution
-from tinykv.cluster import address, plans, server, state, up
+from tinykv.cluster import address, plans, state, up
 from tinykv.console import UsageError
 from tinykv.ports import free_ports
 
@@ -39,11 +37,6 @@ class SolutionTest(RunningTest):
             if not tree.program(preset, name).exists():
                 self.file(tree.program(preset, name), python_program(FAKE_SERVER)).chmod(0o755)
 
-    def kill_member(self, index: int) -> None:
-        member = state.load(self.workspace).members[index]
-        os.kill(member.pid, signal.SIGKILL)
-        server.gone_within(member, 10)
-
     def test_a_solution_has_its_own_programs_and_data(self) -> None:
         name = solution.name_of(self.mine)
         text = self.up(solution=self.mine)
@@ -60,7 +53,7 @@ class SolutionTest(RunningTest):
     def test_a_running_cluster_keeps_its_code(self) -> None:
         self.up(solution=self.mine)
         self.assertIn("then ./tinykv up --solution 'my tinykv' --no-sandbox\n", self.up())
-        self.kill_member(1)
+        self.kill_member("store-1")
         self.assertIn("with ./tinykv up --solution 'my tinykv' --no-sandbox;", self.status()[1])
         self.up()
         self.output(lambda: up.add_store(self.workspace))
@@ -72,8 +65,8 @@ class SolutionTest(RunningTest):
 
     def test_a_plain_up_says_that_it_replaces_a_dead_cluster(self) -> None:
         self.up(solution=self.mine)
-        self.kill_member(0)
-        self.kill_member(1)
+        self.kill_member("scheduler-1")
+        self.kill_member("store-1")
         self.up()
         self.assertIn("'my tinykv' had died; starting another", self.warnings.getvalue())
 
