@@ -18,9 +18,8 @@ class ScratchTest(unittest.TestCase):
     """A test with an empty checkout in its own folder."""
 
     def setUp(self) -> None:
-        folder = tempfile.TemporaryDirectory(prefix="tinykv-test-")
-        self.addCleanup(folder.cleanup)
-        self.root = Path(folder.name).resolve()
+        folder = self.enterContext(tempfile.TemporaryDirectory(prefix="tinykv-test-"))
+        self.root = Path(folder).resolve()
         self.workspace = Workspace(self.root)
 
     def program(self, name: str, text: str) -> Path:

@@ -36,12 +36,8 @@ class BuildTest(ScratchTest):
         self.program("cmake", CMAKE)
         self.file("CMakePresets.json", "{}")
         path = f"{self.root / 'bin'}:{os.environ['PATH']}"
-        for patch in (
-            mock.patch.dict(os.environ, {"PATH": path}),
-            mock.patch("tinykv.setup.ensure"),
-        ):
-            patch.start()
-            self.addCleanup(patch.stop)
+        self.enterContext(mock.patch.dict(os.environ, {"PATH": path}))
+        self.enterContext(mock.patch("tinykv.setup.ensure"))
 
     def build(self, *targets: str) -> tuple[str, list[str]]:
         """Builds. Returns the output and the calls of cmake."""

@@ -49,6 +49,7 @@ class SetupTest(ScratchTest):
     def setUp(self) -> None:
         super().setUp()
         self.program("dpkg-query", DPKG_QUERY)
+        self.apt = self.program("apt-get", APT_GET)
         self.installed = self.file("installed", "here\n")
         self.log = self.file("log")
         for tool in ("sh", "grep", "env", "true"):
@@ -58,16 +59,12 @@ class SetupTest(ScratchTest):
             "FAKE_INSTALLED": str(self.installed),
             "FAKE_LOG": str(self.log),
         }
-        patch = mock.patch.dict(os.environ, environment)
-        patch.start()
-        self.addCleanup(patch.stop)
+        self.enterContext(mock.patch.dict(os.environ, environment))
         self.become(user=0)
         self.enterContext(mock.patch.object(setup, "has_terminal", return_value=False))
 
     def become(self, user: int) -> None:
-        patch = mock.patch("os.geteuid", return_value=user)
-        patch.start()
-        self.addCleanup(patch.stop)
+        self.enterContext(mock.patch("os.geteuid", return_value=user))
 
     def ensure(self, *names: str) -> str:
         with contextlib.redirect_stdout(io.StringIO()) as text:
@@ -83,7 +80,6 @@ class SetupTest(ScratchTest):
             self.assertEqual(git.git(self.root, "status").stdout, "status\n")
 
     def ensure_linters(self, offered: str) -> str:
-        self.program("apt-get", APT_GET)
         self.program("apt-cache", APT_CACHE)
         os.environ["FAKE_OFFERED"] = offered
         with contextlib.redirect_stdout(io.StringIO()) as text:
@@ -104,12 +100,10 @@ class SetupTest(ScratchTest):
         self.assertEqual(setup.missing(["here"]), [])
 
     def test_if_nothing_is_missing_it_does_nothing(self) -> None:
-        self.program("apt-get", APT_GET)
         self.assertEqual(self.ensure("here"), "")
         self.assertEqual(self.log.read_text(), "")
 
     def test_root_installs_and_lists_missing_packages(self) -> None:
-        self.program("apt-get", APT_GET)
         text = self.ensure("here", "new")
         self.assertRegex(text, r"new +what new is for")
         update, install = self.log.read_text().splitlines()
@@ -118,14 +112,12 @@ class SetupTest(ScratchTest):
 
     def test_a_user_installs_with_sudo_if_it_needs_no_password(self) -> None:
         self.become(user=1000)
-        self.program("apt-get", APT_GET)
         self.program("sudo", SUDO_THAT_WORKS)
         self.ensure("new")
         self.assertIn("new", self.installed.read_text())
 
     def test_a_user_without_sudo_gets_the_command(self) -> None:
         self.become(user=1000)
-        self.program("apt-get", APT_GET)
         for sudo, shell in ((None, "su -l"), (SUDO_THAT_ASKS, "sudo sh")):
             if sudo:
                 self.program("sudo", sudo)
@@ -137,7 +129,6 @@ class SetupTest(ScratchTest):
         self.become(user=1000)
         self.enterContext(mock.patch.object(setup, "has_terminal", return_value=True))
         self.enterContext(contextlib.redirect_stderr(io.StringIO()))
-        self.program("apt-get", APT_GET)
         self.program("sudo", "#!/bin/sh\nexit 1\n")
         self.assertRaisesRegex(Failure, "installing needs root", self.ensure, "new")
         self.program("sudo", '#!/bin/sh\n[ "$1" != -n ] && exec "$@"\n')
@@ -150,20 +141,17 @@ class SetupTest(ScratchTest):
         self.assertEqual(self.ensure("here", "mold", "ccache"), "")
 
     def test_libraries_from_another_place_are_not_installed_again(self) -> None:
-        self.program("apt-get", APT_GET)
         self.program("grpc_cpp_plugin", "#!/bin/sh\n")
         self.ensure("libgrpc-dev", "new")
         self.assertEqual(self.installed.read_text().split(), ["here", "new"])
 
     def test_grpc_in_a_conda_environment_for_another_purpose_does_not_count(self) -> None:
-        self.program("apt-get", APT_GET)
         self.program("grpc_cpp_plugin", "#!/bin/sh\n")
         self.file("conda-meta/history")
         self.ensure("libgrpc-dev")
         self.assertEqual(self.installed.read_text().split(), ["here", "libgrpc-dev"])
 
     def test_an_old_system_is_sent_to_micromamba_and_then_needs_no_libraries(self) -> None:
-        self.program("apt-get", APT_GET)
         mint = {"PRETTY_NAME": "Mint 21", "VERSION_CODENAME": "vera", "UBUNTU_CODENAME": "jammy"}
         self.enterContext(mock.patch("platform.freedesktop_os_release", return_value=mint))
         with self.assertRaisesRegex(Failure, "Mint 21 are too old.*micromamba"):
@@ -174,6 +162,7 @@ class SetupTest(ScratchTest):
         self.assertEqual(self.installed.read_text().split(), ["here", "gdb"])
 
     def test_without_apt_the_missing_packages_are_listed(self) -> None:
+        self.apt.unlink()
         with self.assertRaisesRegex(Failure, "install these packages by hand: new"):
             self.ensure("here", "new")
 
@@ -184,7 +173,6 @@ class SetupTest(ScratchTest):
             setup.missing(["here", "new"])
 
     def test_a_failed_installation_shows_the_output_of_apt(self) -> None:
-        self.program("apt-get", APT_GET)
         with self.assertRaisesRegex(Failure, "apt-get failed") as caught:
             self.ensure("broken")
         self.assertIn("Unable to locate package", caught.exception.details)

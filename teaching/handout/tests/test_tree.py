@@ -12,7 +12,7 @@ from teaching.handout import check, command, exercise_list, tree, trim
 from tests.lint import rules
 from tests.lint.checks import quick_checks
 from tests.lint.source import Source
-from tests.tools.helpers import ScratchTest
+from tests.tools.helpers import ScratchTest, git
 from tinykv import cli, course, cpp_text, holes
 from tinykv.console import Failure, UsageError
 from tinykv.grade import points
@@ -128,19 +128,12 @@ class HandoutTest(ScratchTest):
         self.assertEqual((self.target / "lsm/db.cc").stat().st_mode & 0o111, 0)
 
     def test_it_names_its_origin(self) -> None:
-        def git(*words: str) -> str:
-            who = ["-c", "user.name=A", "-c", "user.email=a@b.c"]
-            command = ["git", *who, *words]
-            return subprocess.run(
-                command, cwd=self.workspace.root, check=True, capture_output=True, text=True
-            ).stdout.strip()
-
         self.assertEqual(tree.origin(self.workspace), "made from a tree that has no commit")
-        git("init", "-q")
+        git(self.workspace.root, "init", "-q")
         self.assertEqual(tree.origin(self.workspace), "made from a tree that has no commit")
-        git("add", ".")
-        git("commit", "-q", "-m", "All")
-        commit = git("rev-parse", "HEAD")
+        git(self.workspace.root, "add", ".")
+        git(self.workspace.root, "commit", "-q", "-m", "All")
+        commit = git(self.workspace.root, "rev-parse", "HEAD")
         self.assertEqual(tree.origin(self.workspace), f"made from {commit}")
         self.reference("lsm/db.cc", "// other\n")
         self.make()

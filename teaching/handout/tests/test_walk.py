@@ -18,9 +18,8 @@ from tinykv.workspace import Workspace, here
 
 class WalkTest(unittest.TestCase):
     def begin(self, course):
-        folder = tempfile.TemporaryDirectory(prefix="tinykv-test-")
-        self.addCleanup(folder.cleanup)
-        self.student = Workspace(Path(folder.name))
+        folder = self.enterContext(tempfile.TemporaryDirectory(prefix="tinykv-test-"))
+        self.student = Workspace(Path(folder))
         return walk.Walk(here(), course, self.student)
 
     def open_holes(self, lesson):

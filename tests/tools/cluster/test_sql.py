@@ -39,9 +39,7 @@ class SqlTest(ScratchTest):
     def setUp(self) -> None:
         super().setUp()
         listen = Address("127.0.0.1", free_ports(1))
-        patch = mock.patch.object(sql, "LISTEN", listen)
-        patch.start()
-        self.addCleanup(patch.stop)
+        self.enterContext(mock.patch.object(sql, "LISTEN", listen))
         self.addCleanup(self.quietly, lambda: sql.stop(self.workspace))
         log = str(self.root / "scheduler.log")
         here = os.getpid()

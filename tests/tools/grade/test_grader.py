@@ -45,12 +45,8 @@ class GradeTest(ScratchTest):
         self.grader.write_text(python_program(PROGRAM), encoding="utf-8")
         self.grader.chmod(0o755)
         self.file("a.cc", '  YourCodeHere("1-get");\n')
-        environment = mock.patch.dict(os.environ, {export.STEP_SUMMARY: ""})
-        environment.start()
-        self.addCleanup(environment.stop)
-        patch = mock.patch("tinykv.build.build")
-        self.build = patch.start()
-        self.addCleanup(patch.stop)
+        self.enterContext(mock.patch.dict(os.environ, {export.STEP_SUMMARY: ""}))
+        self.build = self.enterContext(mock.patch("tinykv.build.build"))
 
     def tasks(self, *names: str, seeds: int | None = 3, limit_seconds: float = 60) -> None:
         """Writes a manifest with these tasks, and removes all others from the program."""

@@ -46,9 +46,7 @@ def report_of(*tasks: TaskResult, **more) -> Report:
 class TextTest(ScratchTest):
     def setUp(self) -> None:
         super().setUp()
-        patch = mock.patch.dict(os.environ, {"COLUMNS": "120"})
-        patch.start()
-        self.addCleanup(patch.stop)
+        self.enterContext(mock.patch.dict(os.environ, {"COLUMNS": "120"}))
 
     def show(self, shown: Report) -> tuple[str, str]:
         """Returns the output on stdout and on stderr."""

@@ -33,9 +33,7 @@ class StackTest(ScratchTest):
         super().setUp()
         self.program("addr2line", ADDR2LINE)
         path = f"{self.root / 'bin'}:{os.environ['PATH']}"
-        patch = mock.patch.dict(os.environ, {"PATH": path})
-        patch.start()
-        self.addCleanup(patch.stop)
+        self.enterContext(mock.patch.dict(os.environ, {"PATH": path}))
         self.grader = self.file("build/release/bin/grade-1")
 
     def text(self, *frames: str) -> str:
