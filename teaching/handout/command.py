@@ -197,19 +197,14 @@ def chosen_course(
     return course
 
 
-def write(
-    workspace: Workspace,
-    target: Path,
-    release: str | None,
-    course: Course | str = courses.GUIDED,
-) -> tree.Tree:
-    """Writes the student's tree to a new or empty folder. `course` may be only a level.
+def write(workspace: Workspace, target: Path, release: str | None, course: Course) -> tree.Tree:
+    """Writes the student's tree to a new or empty folder.
 
     Returns the tree with the templates of its workflows, which it writes only for a `release`.
     """
     if target.exists() and (not target.is_dir() or any(target.iterdir())):
         raise Failure(f"{shown(target)} exists; a hand-out needs a new or empty folder")
-    whole = tree.released_tree(workspace, Course(course) if isinstance(course, str) else course)
+    whole = tree.released_tree(workspace, course)
     student = tree.with_release(whole, release)
     tree.write_tree(student, target)
     editable = len(student[EDITABLE].content.split())

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import contextlib
 import errno
-import io
 import subprocess
 import unittest
 from unittest import mock
@@ -25,8 +23,7 @@ class CopiesTest(ScratchTest):
         self.copy = self.root / "build/copies/1"
 
     def create(self) -> bool:
-        with contextlib.redirect_stdout(io.StringIO()):
-            return copies.create(self.workspace, self.copy)
+        return copies.create(self.workspace, self.copy)
 
     def test_files_and_objects_keep_their_times(self) -> None:
         with mock.patch.object(copies, "can_mount", return_value=True):

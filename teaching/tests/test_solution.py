@@ -249,8 +249,7 @@ class SolutionTest(ScratchTest):
         for words in (["build", "--target", "a_test"], ["clients"]):
             with mock.patch("tinykv.build.build", side_effect=Failure("built")) as build:
                 with self.assertRaisesRegex(Failure, "built"):
-                    with contextlib.redirect_stdout(io.StringIO()):
-                        cli.dispatch(self.workspace, [*words, *flags])
+                    cli.dispatch(self.workspace, [*words, *flags])
             self.assertEqual(build.call_args.args[0].root, self.copy)
 
     def test_the_second_solutions_of_the_course_apply_together(self) -> None:

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import contextlib
+import io
 import subprocess
 import sys
 import tempfile
 import unittest
+from collections.abc import Callable
 from pathlib import Path
 
+from tinykv import cli
 from tinykv.workspace import Workspace
 
 # A program that behaves like a server.
@@ -41,6 +45,21 @@ class ScratchTest(unittest.TestCase):
 def python_program(path: Path) -> str:
     """Returns the text of an executable that runs a Python file."""
     return f"#!{sys.executable}\n{path.read_text(encoding='utf-8')}"
+
+
+def printed(function: Callable[..., object], *arguments: object) -> str:
+    """Calls a function, and returns what it has written to stdout."""
+    with contextlib.redirect_stdout(io.StringIO()) as text:
+        function(*arguments)
+    return text.getvalue()
+
+
+def run_tinykv(workspace: Workspace, *words: object) -> str:
+    """Runs a command of ./tinykv that must succeed, and returns what it has written to stdout."""
+    with contextlib.redirect_stdout(io.StringIO()) as text:
+        status = cli.dispatch(workspace, list(map(str, words)))
+    assert status == 0, text.getvalue()
+    return text.getvalue()
 
 
 def git(root: Path, *words: str) -> str:

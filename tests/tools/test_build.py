@@ -63,7 +63,6 @@ class BuildTest(ScratchTest):
         flags = f"--fresh --preset release -DCMAKE_IGNORE_PREFIX_PATH={conda}"
         self.assertEqual(self.build()[1][0], flags)
         self.file("broken")
-        self.enterContext(contextlib.redirect_stdout(io.StringIO()))
         with self.assertRaisesRegex(Failure, f"conda or Homebrew in {conda} are not used"):
             build.configure(self.workspace, "debug")
 
@@ -119,8 +118,7 @@ class BuildTest(ScratchTest):
         self.assertRegex(self.build("a", "b")[1][-1], "--target a b$")
 
     def test_an_editor_gets_the_generated_headers_of_its_own_preset(self) -> None:
-        with contextlib.redirect_stdout(io.StringIO()):
-            build.command(self.workspace, Parser(), ["--editor"])
+        build.command(self.workspace, Parser(), ["--editor"])
         calls = (self.root / "cmake.log").read_text().splitlines()
         self.assertEqual(calls[0], "--fresh --preset lint")
         self.assertRegex(calls[1], "build/lint .*--target generated_headers$")

@@ -1,7 +1,5 @@
 """Tests the budget of the first builds, with a real ninja and made-up objects."""
 
-import contextlib
-import io
 import platform
 from unittest import mock
 
@@ -32,10 +30,7 @@ class BudgetTest(ScratchTest):
         )
         for name, size in {"server": 2, "test": 1, "grader": 1, "bench": 9, **mebibytes}.items():
             self.file(f"build/release/{name}.o", "." * (size << 20))
-        with (
-            mock.patch.object(build_budget, "BUDGETS", BUDGETS),
-            contextlib.redirect_stdout(io.StringIO()),
-        ):
+        with mock.patch.object(build_budget, "BUDGETS", BUDGETS):
             return build_budget.check(self.workspace, ["a_test", "grade-1"])
 
     def test_each_command_pays_only_for_what_it_adds(self):

@@ -103,9 +103,8 @@ class SpecialPathTest(ScratchTest):
     def build(self):
         """Returns the names of the objects and generated headers that a build has written."""
         before = self.outputs()
-        with contextlib.redirect_stdout(io.StringIO()):
-            build.configure(self.workspace, "nogrpc")
-            build.compile_targets(self.workspace, "nogrpc", ["program"])
+        build.configure(self.workspace, "nogrpc")
+        build.compile_targets(self.workspace, "nogrpc", ["program"])
         return {name for name, _ in self.outputs() - before}
 
     def outputs(self):

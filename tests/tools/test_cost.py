@@ -160,8 +160,7 @@ class ReferenceTest(unittest.TestCase):
     def test_the_recorded_figures_are_those_of_our_solution_and_it_is_good_but_not_top(self):
         known = ladders.load(here(), points.load(here()))
         self.assertEqual([one.id for one in known], ["raft", "store", "scheduler", "txn", "engine"])
-        with contextlib.redirect_stdout(io.StringIO()):
-            results = measure(here(), known, None)
+        results = measure(here(), known, None)
         for result in results:
             with self.subTest(result.ladder.id):
                 recorded = {one.id: one.reference for one in result.ladder.figures}

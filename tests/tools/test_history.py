@@ -32,8 +32,7 @@ def one_by_one(function: str, *operations: tuple[str, list]) -> list[dict]:
 class CheckerTest(ScratchTest):
     def require(self, checker: Callable[[Workspace], Path]) -> None:
         try:
-            with contextlib.redirect_stdout(io.StringIO()):
-                checker(here())
+            checker(here())
         except history.Unavailable as why:
             self.skipTest(str(why))
 
@@ -149,5 +148,4 @@ class MistakesTest(ScratchTest):
                     script = f'#!/bin/sh\necho cargo {version}\n[ "$1" = --version ]\n'
                     self.program("cargo", script)
                 with self.assertRaisesRegex(history.Unavailable, message):
-                    with contextlib.redirect_stdout(io.StringIO()):
-                        history.adya(self.workspace)
+                    history.adya(self.workspace)

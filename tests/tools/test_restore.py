@@ -1,16 +1,14 @@
 """Tests that ./tinykv restore opens one hole, and changes and loses nothing else."""
 
-import contextlib
-import io
 import json
 
-from tinykv import cli, holes, restore
+from tinykv import holes, restore
 from tinykv.console import Failure, UsageError
 from tinykv.grade import points
 from tinykv.workspace import EDITABLE, HANDOUT, here
 
 from .grade.test_grader import manifest
-from .helpers import ScratchTest
+from .helpers import ScratchTest, run_tinykv
 
 TICK = '\n  // HOLE 2A-tick: count\n  YourCodeHere("2A-tick");\n'
 COMMIT = (
@@ -41,9 +39,7 @@ class RestoreTest(ScratchTest):
         self.source = self.file("raft/a.cc", ORIGINAL)
 
     def restore(self, hole="2A-tick"):
-        with contextlib.redirect_stdout(io.StringIO()) as out:
-            self.assertEqual(cli.dispatch(self.workspace, ["restore", hole]), 0)
-        return out.getvalue()
+        return run_tinykv(self.workspace, "restore", hole)
 
     def test_each_attempt_is_kept_and_the_other_hole_stays_filled(self):
         other = ORIGINAL.replace(COMMIT, " return true; ")

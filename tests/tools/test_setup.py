@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-import contextlib
-import io
 import os
 from unittest import mock
 
 from tinykv import git, packages, setup
 from tinykv.console import Failure
 
-from .helpers import ScratchTest
+from .helpers import ScratchTest, printed
 
 # This fake dpkg-query lists the packages in $FAKE_INSTALLED. It exits with 1 if one is unknown.
 DPKG_QUERY = """#!/bin/sh
@@ -67,24 +65,19 @@ class SetupTest(ScratchTest):
         self.enterContext(mock.patch("os.geteuid", return_value=user))
 
     def ensure(self, *names: str) -> str:
-        with contextlib.redirect_stdout(io.StringIO()) as text:
-            setup.ensure({name: f"what {name} is for" for name in names})
-        return text.getvalue()
+        return printed(setup.ensure, {name: f"what {name} is for" for name in names})
 
     def test_git_is_installed_when_a_command_needs_it(self) -> None:
         def install(names: list[str]) -> None:
             self.program(*names, "#!/bin/sh\necho $1\n")
 
         self.enterContext(mock.patch.object(setup, "install", install))
-        with contextlib.redirect_stderr(io.StringIO()):
-            self.assertEqual(git.git(self.root, "status").stdout, "status\n")
+        self.assertEqual(git.git(self.root, "status").stdout, "status\n")
 
     def ensure_linters(self, offered: str) -> str:
         self.program("apt-cache", APT_CACHE)
         os.environ["FAKE_OFFERED"] = offered
-        with contextlib.redirect_stdout(io.StringIO()) as text:
-            setup.ensure_linters()
-        return text.getvalue()
+        return printed(setup.ensure_linters)
 
     def test_the_linters_are_found_although_the_lists_are_empty_at_first(self) -> None:
         self.assertNotIn("skip", self.ensure_linters(" ".join(["clang", *packages.LINT])))
@@ -128,7 +121,6 @@ class SetupTest(ScratchTest):
     def test_in_a_terminal_sudo_may_ask_but_not_for_an_optional_package(self) -> None:
         self.become(user=1000)
         self.enterContext(mock.patch.object(setup, "has_terminal", return_value=True))
-        self.enterContext(contextlib.redirect_stderr(io.StringIO()))
         self.program("sudo", "#!/bin/sh\nexit 1\n")
         self.assertRaisesRegex(Failure, "installing needs root", self.ensure, "new")
         self.program("sudo", '#!/bin/sh\n[ "$1" != -n ] && exec "$@"\n')

@@ -109,8 +109,7 @@ class CtestTest(ScratchTest):
         folder = self.workspace.build("release")
         command = ["cmake", "-G", "Ninja", "-S", self.root, "-B", folder]
         subprocess.run(command, check=True, capture_output=True)
-        with contextlib.redirect_stdout(io.StringIO()):
-            return test.run_programs(self.workspace, "release", labels)
+        return test.run_programs(self.workspace, "release", labels)
 
     def test_cases_and_programs_are_counted_together(self) -> None:
         self.program("good", GOOD)

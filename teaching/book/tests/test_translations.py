@@ -1,7 +1,5 @@
 """Tests that the Chinese pages agree with their sources, and what happens to a stale one."""
 
-import contextlib
-import io
 import posixpath
 import re
 import subprocess
@@ -11,8 +9,7 @@ from teaching.book import pages, translations
 from teaching.handout import tree
 from teaching.handout.examples import BLOCK
 from teaching.handout.trim import joined
-from tests.tools.helpers import ScratchTest
-from tinykv import cli
+from tests.tools.helpers import ScratchTest, run_tinykv
 from tinykv.console import Failure
 from tinykv.course import Course
 from tinykv.workspace import Workspace, here
@@ -97,9 +94,7 @@ class StaleTest(ScratchTest):
         self.book("--translated", str(self.page))
 
     def book(self, *words):
-        with contextlib.redirect_stdout(io.StringIO()) as output:
-            self.assertEqual(cli.dispatch(Workspace(self.root), ["book", *words]), 0)
-        return output.getvalue()
+        return run_tinykv(Workspace(self.root), "book", *words)
 
     def site(self):
         english = self.root.glob("docs/book/*.md")

@@ -1,7 +1,5 @@
 """Tests the files that ./tinykv exam writes."""
 
-import contextlib
-import io
 from unittest import mock
 
 from teaching.exam import command, pages
@@ -13,7 +11,6 @@ from tinykv.files import with_umask
 class FilesTest(ScratchTest):
     def test_other_accounts_can_read_no_exam(self) -> None:
         self.enterContext(with_umask(0))
-        self.enterContext(contextlib.redirect_stdout(io.StringIO()))
         exam = pages.Exam("ab12", "the paper", "the key")
         self.enterContext(mock.patch.object(command.Examiner, "exam", return_value=exam))
         self.file("old/final-cd34-key.html")

@@ -289,8 +289,7 @@ class ClassTest(ScratchTest):
         spoils = self.student("a", f"open('build/headers.gch', 'w')\nopen('build/x', 'w')\n{RIGHT}")
         release = self.root / "release"
         for flags in (["--no-sandbox"], []):
-            with contextlib.redirect_stdout(io.StringIO()):
-                status = cli.dispatch(Workspace(release), ["autograde", str(spoils), *flags])
+            status = cli.dispatch(Workspace(release), ["autograde", str(spoils), *flags])
             self.assertEqual(
                 (status, (release / "build/kit/build/x").exists()), (not flags, bool(flags))
             )

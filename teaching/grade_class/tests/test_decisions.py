@@ -1,7 +1,5 @@
 """Tests what an instructor decides, what a folder remembers, and what is flagged for a decision."""
 
-import contextlib
-import io
 import json
 import shutil
 
@@ -267,8 +265,7 @@ class DoubtTest(TwoStudentsTest):
 class CertificateTest(TwoStudentsTest):
     def check(self, tree, page):
         words = ["autograde", str(tree), "--certificate", str(page)]
-        with contextlib.redirect_stdout(io.StringIO()):
-            return cli.dispatch(Workspace(self.release), words)
+        return cli.dispatch(Workspace(self.release), words)
 
     def test_the_code_confirms_a_certificate(self):
         self.roster("1,<b>Ann</b> & Co,./ann", "2,bob,./bob", titles="id,name,url")

@@ -1,12 +1,9 @@
 """Tests that notes are true, and that students see no flag that was withdrawn."""
 
-import contextlib
-import io
 import json
 import shutil
 
-from tests.tools.helpers import git
-from tinykv import cli
+from tests.tools.helpers import git, run_tinykv
 from tinykv.classroom import autograde
 from tinykv.workspace import Workspace
 
@@ -96,7 +93,5 @@ class DecisionTest(CourseTest):
         self.feedback("110", quiz="1")
         self.assertIn("a mark of 110 of 120 points", page.read_text())
         self.assertNotIn("of 100", page.read_text())
-        with contextlib.redirect_stdout(io.StringIO()) as said:
-            words = ["autograde", str(self.ann), "--certificate", str(page)]
-            self.assertEqual(cli.dispatch(Workspace(self.release), words), 0)
-        self.assertIn("only the instructor can confirm its mark", said.getvalue())
+        said = run_tinykv(Workspace(self.release), "autograde", self.ann, "--certificate", page)
+        self.assertIn("only the instructor can confirm its mark", said)

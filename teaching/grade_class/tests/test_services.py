@@ -1,7 +1,5 @@
 """Runs the autograders for Gradescope and Classroom 50, and the sharing of a service's time."""
 
-import contextlib
-import io
 import json
 import os
 import shutil
@@ -11,8 +9,7 @@ import time
 import zipfile
 from unittest import mock
 
-from tests.tools.helpers import ScratchTest
-from tinykv import cli
+from tests.tools.helpers import ScratchTest, run_tinykv
 from tinykv.classroom import exposed, faults, in_time
 from tinykv.console import duration
 from tinykv.grade import verdicts
@@ -74,9 +71,7 @@ class ServiceTest(ScratchTest):
             file.write(GUARD)
 
     def kit(self, *words):
-        with contextlib.redirect_stdout(io.StringIO()) as text:
-            self.assertEqual(cli.dispatch(Workspace(self.release), ["kit", *map(str, words)]), 0)
-        return text.getvalue()
+        return run_tinykv(Workspace(self.release), "kit", *words)
 
     def test_gradescope_grades_loose_files_on_a_system_with_an_old_python(self):
         said = self.kit("--gradescope", self.root / "a.zip", "1", "--minutes", "20")

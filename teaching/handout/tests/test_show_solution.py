@@ -1,21 +1,18 @@
 """Tests that ./tinykv solution shows one hole, and that hand-outs lack it."""
 
-import contextlib
-import io
 import unittest
 from unittest import mock
 
 from teaching.handout import show_solution, tree
-from tinykv import cli, cpp_text, holes
+from tests.tools.helpers import run_tinykv
+from tinykv import cpp_text, holes
 from tinykv.console import UsageError
 from tinykv.grade import points
 from tinykv.workspace import Workspace, here
 
 
 def shown(name):
-    with contextlib.redirect_stdout(io.StringIO()) as out:
-        cli.dispatch(here(), ["solution", name])
-    return out.getvalue()
+    return run_tinykv(here(), "solution", name)
 
 
 class SolutionTest(unittest.TestCase):

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
-import io
 import re
 import subprocess
 from pathlib import Path, PurePosixPath
@@ -12,7 +10,7 @@ from teaching.handout import check, command, exercise_list, tree, trim
 from tests.lint import rules
 from tests.lint.checks import quick_checks
 from tests.lint.source import Source
-from tests.tools.helpers import ScratchTest, git
+from tests.tools.helpers import ScratchTest, git, printed, run_tinykv
 from tinykv import cli, course, cpp_text, holes
 from tinykv.console import Failure, UsageError
 from tinykv.grade import points
@@ -72,9 +70,7 @@ class HandoutTest(ScratchTest):
 
     def make(self, release: str | None = None) -> str:
         """Writes the hand-out. Returns the output."""
-        with contextlib.redirect_stdout(io.StringIO()) as text:
-            command.write(self.workspace, self.target, release)
-        return text.getvalue()
+        return printed(command.write, self.workspace, self.target, release, course.Course())
 
     def text(self, name: str) -> str:
         return (self.target / name).read_text(encoding="utf-8")
@@ -146,7 +142,7 @@ class HandoutTest(ScratchTest):
             self.make()
         self.file("a-file")
         with self.assertRaisesRegex(Failure, "a new or empty folder"):
-            command.write(self.workspace, self.root / "a-file", None)
+            command.write(self.workspace, self.root / "a-file", None, course.Course())
 
     def test_a_malformed_hole_is_named_and_nothing_is_written(self) -> None:
         self.reference("lsm/a.cc", "void F() {\n  // >>> SOLUTION 1-a: hint\n  x();\n}\n")
@@ -249,9 +245,7 @@ class HandoutTest(ScratchTest):
 
 class CommandTest(ScratchTest):
     def help(self) -> str:
-        with contextlib.redirect_stdout(io.StringIO()) as text:
-            cli.dispatch(self.workspace, ["-h"])
-        return text.getvalue()
+        return run_tinykv(self.workspace, "-h")
 
     def test_a_hand_out_hides_what_is_for_instructors(self) -> None:
         self.assertIn("handout", self.help())
@@ -328,8 +322,7 @@ class ThisCourseTest(ScratchTest):
 
     def make_and_look(self, level: str) -> None:
         made = self.root / level
-        with contextlib.redirect_stdout(io.StringIO()):
-            command.write(here(), made, "course/db@" + "1" * 40, level)
+        command.write(here(), made, "course/db@" + "1" * 40, course.Course(level))
         for name in ("README.md", "AGENTS.md", "graders/classroom/assemble.py", "LICENSE"):
             self.assertTrue((made / name).is_file(), name)
         for name in (*tree.ABOVE_THE_COURSE, *tree.FOR_INSTRUCTORS, "pyproject.toml"):

@@ -1,15 +1,13 @@
 """Tests the format of the files of planted bugs, and the commands that read them."""
 
-import contextlib
-import io
 import random
 import unittest
 
-from teaching.mutants import command, form
+from teaching.mutants import form
 from teaching.mutants.patches import Patches, apply, parse
+from tests.tools.helpers import run_tinykv
 from tinykv import bug_file
 from tinykv.console import Failure, UsageError
-from tinykv.flags import Parser
 
 from .course import SOURCE, THRICE, TWICE, MutantsTest
 
@@ -22,9 +20,7 @@ BUG = HEAD + FILE + CHANGE
 
 class BugFileTest(MutantsTest):
     def printed_by(self, *words: str) -> str:
-        with contextlib.redirect_stdout(io.StringIO()) as text:
-            self.assertEqual(command.command(self.workspace, Parser(), words), 0)
-        return text.getvalue()
+        return run_tinykv(self.workspace, "mutants", *words)
 
     def assert_errors(self, *cases: tuple[str, str]) -> None:
         for text, error in cases:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
-import io
 import json
 import os
 import signal
@@ -14,6 +12,7 @@ from unittest import mock
 from teaching.mutants import command, trial_tree
 from teaching.mutants.command import Options
 from teaching.mutants.patches import apply
+from tests.tools.helpers import printed
 from tinykv.console import Failure, UsageError
 from tinykv.grade import verdicts
 from tinykv.grade.task_process import Ended, Interrupted
@@ -134,10 +133,9 @@ class VerdictTest(MutantsTest):
         ids = ["second", "student", "student+second"]
         self.assertEqual((code, [one["id"] for one in found]), (0, ids), text)
         self.assertIn("3 of 3 mutants killed, 1 of 1 correct solutions accepted", text)
-        with contextlib.redirect_stdout(io.StringIO()) as listed:
-            command.print_list(command.selected(self.workspace, Options(folder=other)))
-        self.assertIn("student+second  x; y\n", listed.getvalue())
-        self.assertIn("must pass: 1-twice\n", listed.getvalue())
+        listed = printed(command.print_list, command.selected(self.workspace, Options(folder=other)))
+        self.assertIn("student+second  x; y\n", listed)
+        self.assertIn("must pass: 1-twice\n", listed)
 
     def test_an_interrupted_run_leaves_its_results(self) -> None:
         self.mutant("S01", "Tasks: 1-thrice", THRICE)

@@ -395,9 +395,8 @@ class StoresTest(RunningTest):
         self.up()
         self.kill_member("store-2")
         with mock.patch.dict(os.environ, {"FAKE_SERVER": "crash:2"}):
-            with contextlib.redirect_stderr(io.StringIO()):
-                with self.assertRaisesRegex(Failure, "store-2: stage2-server was killed"):
-                    self.up()
+            with self.assertRaisesRegex(Failure, "store-2: stage2-server was killed"):
+                self.up()
         self.assertEqual([m.alive() for m in self.members()], [True, False, True])
 
     def test_down_also_removes_dead_stores(self) -> None:

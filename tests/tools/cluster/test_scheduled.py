@@ -190,8 +190,7 @@ class ScheduledTest(RunningTest):
         names = self.names()
         self.kill_member("scheduler-1")
         self.kill_member("store-1")
-        with contextlib.redirect_stderr(io.StringIO()):
-            self.up()
+        self.up()
         self.assertEqual(self.names(), names)
 
     def test_up_forgets_a_store_whose_data_was_deleted(self) -> None:

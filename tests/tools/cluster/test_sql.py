@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import argparse
-import contextlib
-import io
 import os
 import sys
 from pathlib import Path
@@ -15,7 +13,7 @@ from tinykv.cluster.address import Address
 from tinykv.console import Failure, UsageError
 from tinykv.ports import free_ports
 
-from ..helpers import ScratchTest
+from ..helpers import ScratchTest, printed
 
 # Greets one client after the other, as a MySQL server does.
 FAKE_SQL_SERVER = """
@@ -40,7 +38,7 @@ class SqlTest(ScratchTest):
         super().setUp()
         listen = Address("127.0.0.1", free_ports(1))
         self.enterContext(mock.patch.object(sql, "LISTEN", listen))
-        self.addCleanup(self.quietly, lambda: sql.stop(self.workspace))
+        self.addCleanup(printed, sql.stop, self.workspace)
         log = str(self.root / "scheduler.log")
         here = os.getpid()
         scheduler = state.Member(
@@ -48,13 +46,8 @@ class SqlTest(ScratchTest):
         )
         state.save(self.workspace, state.Cluster(4, [scheduler]))
 
-    def quietly(self, command) -> str:
-        with contextlib.redirect_stdout(io.StringIO()) as text:
-            command()
-        return text.getvalue()
-
     def start(self, program: Path) -> str:
-        return self.quietly(lambda: sql.start(self.workspace, program))
+        return printed(sql.start, self.workspace, program)
 
     def test_starts_one_server_and_says_how_to_connect(self) -> None:
         program = self.program("tidb-server", script(FAKE_SQL_SERVER))
@@ -65,7 +58,7 @@ class SqlTest(ScratchTest):
         self.assertIn("--path=127.0.0.1:2379", Path(first.log).read_text(encoding="utf-8"))
         self.start(program)
         self.assertEqual(sql.load(self.workspace), first)
-        self.quietly(lambda: sql.stop(self.workspace))
+        printed(sql.stop, self.workspace)
         self.assertIsNone(sql.load(self.workspace))
         self.assertFalse(sql.is_served(sql.LISTEN))
 

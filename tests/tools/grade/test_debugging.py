@@ -1,7 +1,5 @@
 """Tests what helps to find a mistake: --prints, paths of errors, and ./tinykv debug."""
 
-import contextlib
-import io
 import json
 import re
 import shutil
@@ -17,6 +15,7 @@ from tinykv.grade import debug, task_process
 from tinykv.play.command import PORT
 from tinykv.workspace import HANDOUT, here
 
+from ..helpers import printed
 from .test_grader import GradeTest, manifest
 
 
@@ -27,9 +26,7 @@ def settings(name):
 
 class CommandLineTest(GradeTest):
     def run_command(self, *words):
-        with contextlib.redirect_stdout(io.StringIO()) as out:
-            cli.dispatch(self.workspace, list(words))
-        return out.getvalue()
+        return printed(cli.dispatch, self.workspace, list(words))
 
 
 class PrintsTest(CommandLineTest):

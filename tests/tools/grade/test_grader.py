@@ -20,7 +20,7 @@ from tinykv.grade.grader import Options, grade
 from tinykv.grade.report import show
 from tinykv.grade.result import Report, TaskResult
 
-from ..helpers import ScratchTest, python_program
+from ..helpers import ScratchTest, printed, python_program
 
 PROGRAM = Path(__file__).parent / "fake_grader.py"
 
@@ -112,10 +112,9 @@ class VerdictTest(GradeTest):
 
     def test_a_remark_costs_points_only_with_strict(self) -> None:
         self.tasks("remarks")
-        with contextlib.redirect_stdout(io.StringIO()) as text:
-            show(self.grade())
-        self.assertIn("this costs no points, but is a bug: size() is 3", text.getvalue())
-        self.assertIn("an example: ./tinykv grade --only remarks --strict", text.getvalue())
+        text = printed(show, self.grade())
+        self.assertIn("this costs no points, but is a bug: size() is 3", text)
+        self.assertIn("an example: ./tinykv grade --only remarks --strict", text)
         self.assertIn("5 of 5 points", text.getvalue())
         task = self.result("remarks", strict=True)
         self.assertEqual(task.replay, "./tinykv grade --only remarks --seed 2 --strict")

@@ -1,7 +1,5 @@
 """Tests what helps a student who learns alone: the next step, and grading after each save."""
 
-import contextlib
-import io
 import itertools
 import os
 from dataclasses import replace
@@ -228,7 +226,6 @@ class WatchTest(ScratchTest):
             if len(events) == 8:
                 raise KeyboardInterrupt
 
-        with contextlib.redirect_stdout(io.StringIO()), contextlib.redirect_stderr(io.StringIO()):
-            with self.assertRaises(KeyboardInterrupt):
-                watch(self.workspace, grade, sleep)
+        with self.assertRaises(KeyboardInterrupt):
+            watch(self.workspace, grade, sleep)
         self.assertEqual([n for n, event in enumerate(events) if event == "grade"], [0, 2, 6])

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
-import io
 import json
 from pathlib import Path
 from unittest import mock
@@ -23,12 +21,8 @@ class SoakCommandTest(ScratchTest):
         self.file(plans.SOURCES[2])
         self.file(plans.SOURCES[3])
         self.file(plans.SOURCES[4])
-        with contextlib.ExitStack() as stack:
-            stack.enter_context(mock.patch("tinykv.build.build"))
-            run = stack.enter_context(
-                mock.patch("tinykv.soak.command.run", return_value=Outcome(2, 1, "proxy"))
-            )
-            stack.enter_context(contextlib.redirect_stdout(io.StringIO()))
+        self.enterContext(mock.patch("tinykv.build.build"))
+        with mock.patch("tinykv.soak.command.run", return_value=Outcome(2, 1, "proxy")) as run:
             self.assertEqual(cli.dispatch(self.workspace, ["soak", *words]), 0)
         return run.call_args.args[1]
 

@@ -24,7 +24,7 @@ from tinykv.soak.load import Load, Violation
 from tinykv.soak.run import Outcome, Struck, Options
 from tinykv.soak.verdicts import MIB, Bounds, Verdict
 
-from ..helpers import ScratchTest
+from ..helpers import ScratchTest, printed
 
 
 class DrawingTest(unittest.TestCase):
@@ -67,8 +67,7 @@ class DrawingTest(unittest.TestCase):
         self.assertEqual(left_out, [])
 
     def test_without_their_own_disks_no_scheduler_is_filled(self) -> None:
-        with contextlib.redirect_stdout(io.StringIO()):
-            _, left_out = run.choose(mock.Mock(scheduler_disks={}), [])
+        _, left_out = run.choose(mock.Mock(scheduler_disks={}), [])
         self.assertEqual(left_out, ["fill-scheduler: only root can mount a disk"])
 
     def test_without_doctor_its_faults_are_left_out(self) -> None:
@@ -328,14 +327,8 @@ class RunTest(ScratchTest):
             (folder / "store-1.log").touch()
             return mock.Mock(now=lambda: 1.0)
 
-        with contextlib.ExitStack() as stack:
-            for name, value in {
-                "build": build,
-                "soak": mock.Mock(side_effect=failure),
-                "final_verdicts": lambda *_args: [],
-            }.items():
-                stack.enter_context(mock.patch.object(run, name, value))
-            stack.enter_context(contextlib.redirect_stdout(io.StringIO()))
+        soak, final = mock.Mock(side_effect=failure), lambda *_args: []
+        with mock.patch.multiple(run, build=build, soak=soak, final_verdicts=final):
             return run.run(self.workspace, Options(stage=2, network="proxy"), self.root)
 
     def folders(self) -> list[str]:
@@ -370,9 +363,7 @@ class RunTest(ScratchTest):
         run.write_json(outcome, self.root / "report.json")
         content = json.loads((self.root / "report.json").read_text(encoding="utf-8"))
         self.assertEqual(content["longest_gap_seconds"], {"cut-pair": 3.0, "kill-all": 5.0})
-        with contextlib.redirect_stdout(io.StringIO()) as out:
-            run.show(outcome)
-        self.assertRegex(out.getvalue(), r"cut-pair +3.0 s\n +kill-all +5.0 s")
+        self.assertRegex(printed(run.show, outcome), r"cut-pair +3.0 s\n +kill-all +5.0 s")
 
     def test_namespaces_that_are_not_allowed_are_refused(self) -> None:
         with mock.patch.object(namespaces, "allowed", lambda: False):
