@@ -18,6 +18,7 @@ from . import ignored, machine, prefixes
 from .console import Failure, MachineFault
 from .files import files_of_student
 from .git import advice_for_missing
+from .gtest_report import shortened
 from .machine import MIB
 from .process import capture
 from .workspace import EDITABLE, Workspace, shown
@@ -64,7 +65,7 @@ def of_build(workspace: Workspace, folder: Path, said: Sequence[str], oom_kills:
     """
     begins = [at for at, line in enumerate(said) if FAILED.match(line)]
     # The warnings of earlier steps could fill all lines that are shown.
-    details = shortened(said[begins[0] if begins else 0 :])
+    details = shortened("\n".join(said[begins[0] if begins else 0 :]), DETAILS_LINES_MAX)
     steps = [step_of(said[at:end]) for at, end in zip(begins, [*begins[1:], None], strict=False)]
     machine.check_space(folder, OBJECT_BYTES_MAX)
     machine.check_rights(folder)
@@ -198,11 +199,3 @@ def folders_of_ccache() -> list[Path]:
         return []
     answers = [capture([ccache, "--get-config", key]) for key in ("cache_dir", "temporary_dir")]
     return [Path(text) for status, text in answers if status == 0 and text.startswith("/")]
-
-
-def shortened(lines: Sequence[str]) -> str:
-    """Returns the first lines of a long output, and how many lines are left out."""
-    if len(lines) <= DETAILS_LINES_MAX:
-        return "\n".join(lines)
-    rest = len(lines) - DETAILS_LINES_MAX
-    return "\n".join([*lines[:DETAILS_LINES_MAX], f"… and {rest} lines more"])

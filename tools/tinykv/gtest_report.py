@@ -128,10 +128,9 @@ def excerpt(output: str, lines_max: int | None = DETAILS_LINES_MAX) -> str:
     return "\n".join(lines[-DETAILS_LINES_MAX:])
 
 
-def shortened(message: str) -> str:
+def shortened(message: str, lines_max: int = DETAILS_LINES_MAX) -> str:
     """Returns the beginning of a long message."""
     lines = message.splitlines()
-    if len(lines) <= DETAILS_LINES_MAX:
+    if len(lines) <= lines_max:
         return message
-    rest = len(lines) - DETAILS_LINES_MAX
-    return "\n".join([*lines[:DETAILS_LINES_MAX], f"… and {rest} lines more"])
+    return "\n".join([*lines[:lines_max], f"… and {len(lines) - lines_max} lines more"])
