@@ -129,7 +129,7 @@ class HandoutTest(ScratchTest):
         self.assertEqual(tree.origin(self.workspace), "made from a tree that has no commit")
         git(self.workspace.root, "add", ".")
         git(self.workspace.root, "commit", "-q", "-m", "All")
-        commit = git(self.workspace.root, "rev-parse", "HEAD")
+        commit = git(self.workspace.root, "rev-parse", "HEAD").strip()
         self.assertEqual(tree.origin(self.workspace), f"made from {commit}")
         self.reference("lsm/db.cc", "// other\n")
         self.make()

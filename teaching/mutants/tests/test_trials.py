@@ -133,7 +133,8 @@ class VerdictTest(MutantsTest):
         ids = ["second", "student", "student+second"]
         self.assertEqual((code, [one["id"] for one in found]), (0, ids), text)
         self.assertIn("3 of 3 mutants killed, 1 of 1 correct solutions accepted", text)
-        listed = printed(command.print_list, command.selected(self.workspace, Options(folder=other)))
+        chosen = command.selected(self.workspace, Options(folder=other))
+        listed = printed(command.print_list, chosen)
         self.assertIn("student+second  x; y\n", listed)
         self.assertIn("must pass: 1-twice\n", listed)
 

@@ -115,7 +115,7 @@ class VerdictTest(GradeTest):
         text = printed(show, self.grade())
         self.assertIn("this costs no points, but is a bug: size() is 3", text)
         self.assertIn("an example: ./tinykv grade --only remarks --strict", text)
-        self.assertIn("5 of 5 points", text.getvalue())
+        self.assertIn("5 of 5 points", text)
         task = self.result("remarks", strict=True)
         self.assertEqual(task.replay, "./tinykv grade --only remarks --seed 2 --strict")
 

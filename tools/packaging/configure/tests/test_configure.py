@@ -17,7 +17,6 @@ from tools.packaging.package.tests.test_deployment import (
     ServersTest,
     needs_build,
 )
-from tests.tools.helpers import printed
 from tinykv.console import Failure
 from tinykv.flags import Parser
 from tinykv.ports import free_ports
@@ -30,7 +29,9 @@ class ConfigureTest(ServersTest):
         self.folder = self.root / "ann's cluster"
 
     def configure(self, words=""):
-        return printed(command, self.workspace, Parser(), ["--dir", str(self.folder), *words.split()])
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            command(self.workspace, Parser(), ["--dir", str(self.folder), *words.split()])
+        return output.getvalue()
 
     def contents(self):
         files = [path for path in self.folder.rglob("*") if path.is_file()]
