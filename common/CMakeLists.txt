@@ -114,15 +114,11 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
       server/batch_calls.cc
       server/gzip.cc
       server/process_usage.cc
-      server/polling_turns.cc
-      server/callback_threads.cc
     DEPENDS common_storage common_credentials common_config common_metrics tinykv_proto
     SPEED hot)
   target_link_libraries(common_server PRIVATE PkgConfig::MICROHTTPD PkgConfig::GNUTLS PkgConfig::GZIP)
   # The static libraries of gRPC include the symbolizer.
   target_link_libraries(common_server INTERFACE ${CMAKE_DL_LIBS} "$<${no_archives}:absl::symbolize>")
-  # server/callback_threads.h explains this.
-  target_link_options(common_server INTERFACE "$<${archives}:LINKER:--wrap=grpc_completion_queue_next>")
   # common_transport carries the messages of Raft between stores. Stage 1 does not need it.
   tinykv_library(common_transport
     SOURCES transport/grpc_transport.cc transport/raft_sender.cc transport/store_channel.cc transport/stream_receiver.cc
@@ -140,7 +136,6 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
       server/admission/admission_queue_test.cc
       server/data_directory_test.cc
       server/error_response_test.cc
-      server/polling_turns_test.cc
       server/request_gate_test.cc
       server/server_test.cc
       server/status_server_test.cc

@@ -16,7 +16,6 @@
 #include "common/env/coroutine.h"
 #include "common/security/accounts.h"
 #include "common/security/guard.h"
-#include "common/server/callback_threads.h"
 #include "common/server/gzip.h"
 #include "common/server/refused_stream.h"
 #include "common/storage/region_error.h"
@@ -174,7 +173,6 @@ void UnaryCall::TranslateError(errorpb::Error& error) const {
 }
 
 absl::Status UnaryCall::Parse(google::protobuf::Message& request) {
-  RelieveCallbackThread();  // The work of every handler begins here.
   const bool is_small = request_bytes_.Length() <= MemoryBudget::kSmallBytes;
   TKV_RETURN_IF_ERROR(ParseMessage(request_bytes_, request));
   if (rules_.cluster_id) TKV_RETURN_IF_ERROR(CheckClusterOf(request, *rules_.cluster_id));
