@@ -148,11 +148,15 @@ void StoreCheck::CorrectDate(const carepb::CheckInResponse& answer) {
   const auto fit = [&](int64_t ms) { return std::min(std::max(ms, lowest_ms), highest_ms); };
   const int64_t own_ms = EpochMillis();
   MutexLock lock(date_mutex_);
-  const int64_t known_ms = fit(own_ms) == own_ms ? own_ms : right_epoch_ms_.value_or(own_ms);
-  const int64_t right_ms = fit(known_ms);
+  // The range is wide if the scheduler's clock is wrong. It then also has dates that this store has
+  // taken from that clock, so prefer the own one even if it is a little outside.
+  constexpr int64_t kUsualClockErrorMillis = 500;
+  const int64_t own_error_ms = std::abs(own_ms - fit(own_ms));
+  const int64_t known_ms = right_epoch_ms_.value_or(own_ms);
+  const int64_t right_ms = fit(own_error_ms <= kUsualClockErrorMillis ? own_ms : known_ms);
   // If the scheduler's own date jumps, its answers are wrong until all stores have checked in
   // again.
-  if (right_epoch_ms_ && right_ms != known_ms) {
+  if (right_epoch_ms_ && own_error_ms != 0 && fit(known_ms) != known_ms) {
     if (!contradicted_at_) contradicted_at_ = clock_.Now();
     if (clock_.Now() - *contradicted_at_ < 3 * kCheckInInterval) return;
   }

@@ -19,12 +19,12 @@ class StoreDateTest : public testing::Test, public Clock {
   int64_t UnixMillis() const override { return right_.UnixMillis() + error_ms_; }
 
   // The request and the answer need 10 ms each.
-  void CheckIn(int64_t error_of_answer_ms = 0) {
+  void CheckIn(int64_t error_of_answer_ms = 0, int64_t width_of_answer_ms = 0) {
     check_.NextRequest();
     right_.Advance(std::chrono::milliseconds(10));
     carepb::CheckInResponse answer;
     answer.set_earliest_unix_ms(right_.UnixMillis() + error_of_answer_ms);
-    answer.set_latest_unix_ms(right_.UnixMillis() + error_of_answer_ms);
+    answer.set_latest_unix_ms(answer.earliest_unix_ms() + width_of_answer_ms);
     right_.Advance(std::chrono::milliseconds(10));
     EXPECT_TRUE(check_.OnAnswer(answer).ok());
   }
@@ -61,6 +61,13 @@ TEST_F(StoreDateTest, OnlyAnswersThatLastChangeAKnownDate) {
   }
   CheckIn(50'000);
   EXPECT_EQ(ErrorsOfDate(), Errors(49'990, 49'990));
+}
+
+// The first store of a cluster cannot outvote the scheduler. Later ones are a little ahead of it.
+TEST_F(StoreDateTest, DropsTheDateOfAWrongSchedulerWhenMoreStoresHaveJoined) {
+  CheckIn(60'000);
+  CheckIn(100, 59'900);
+  EXPECT_EQ(ErrorsOfDate(), Errors(90, 90));
 }
 
 TEST_F(StoreDateTest, AJumpWidensTheRangeUntilTheNextAnswerWithADate) {
