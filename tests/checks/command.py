@@ -157,9 +157,11 @@ def chosen(names: Sequence[str], groups: dict[str, list[Check]]) -> list[Check]:
 def install_tools(checks: Sequence[Check]) -> None:
     """Installs the missing programs of the checks. If that fails, only these checks fail."""
     missing = {name for check in checks for name in check.tools if not shutil.which(name)}
-    for name in sorted(missing & table.PACKAGE_OF.keys()):
+    known = sorted(missing & table.PACKAGE_OF.keys())
+    wanted = [{table.PACKAGE_OF[name]: f"the checks need {name}"} for name in known]
+    for packages in [*wanted, *(dict(check.packages) for check in checks if check.packages)]:
         try:
-            setup.ensure({table.PACKAGE_OF[name]: f"the checks need {name}"})
+            setup.ensure(packages)
         except Failure as failure:
             report(failure)
 

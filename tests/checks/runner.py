@@ -47,6 +47,9 @@ class Check:
     after: Sequence[str] = ()  # It starts when these checks have passed.
     tools: Sequence[str] = ()  # It fails unless these programs are in PATH.
     minutes_max: float = 240
+    # These are installed before any check begins. An installation may upgrade the system's headers,
+    # and would then make the compiler cache useless.
+    packages: Mapping[str, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)

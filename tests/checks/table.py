@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
-from tinykv import solution
+from tinykv import packages, solution
 from tinykv.process import cores
 
 from .runner import Check, Lane
@@ -150,7 +150,7 @@ def of_ci() -> list[Check]:
         Check("lint", "./tinykv lint --new", tools=FOR_LINT),
         Check("book", "./tinykv book", tools=["npm"]),
         Check("small-asan", "./tinykv test --preset asan --label small"),
-        Check("small-fuzzer", "./tinykv fuzz log --runs 2000", tools=["clang-22"]),
+        Check("small-fuzzer", "./tinykv fuzz log --runs 2000", packages=packages.FUZZ),
     ]
     later = [replace(one, lane=Lane.BACKGROUND, after=["servers"]) for one in in_background]
     return [*tests(is_strict=True), *later]
@@ -184,7 +184,7 @@ def of_code(seed: int) -> list[Check]:
             "engine-asan",
             f"{properties} TINYKV_TEST_SCALE=2 ./tinykv test --preset asan --label lsm",
         ),
-        Check("fuzzers", "./tinykv fuzz --seconds 60", tools=["clang-22"]),
+        Check("fuzzers", "./tinykv fuzz --seconds 60", packages=packages.FUZZ),
         Check("lint-all", "./tinykv lint --new --unchanged", tools=FOR_LINT),
         in_python("costly-python", tools=["cargo", "go", "make"]),
         in_python("bench-tests"),
