@@ -293,9 +293,9 @@ TEST_F(TinyKvCtl, KeepsTheOldFileIfADumpFails) {
   EXPECT_EQ(Run({"dump", Path("dump.tsv"), "--cf", "nonesuch"}).exit, 2);
   EXPECT_EQ(Run({"dump", Path("dump.tsv"), "--start", "\\q"}).exit, 2);
   EXPECT_EQ(Run({"--address", nobody, "--deadline", "20ms", "dump", Path("dump.tsv")}).exit, 2);
-  // Let the store fail after the first page.
+  // Let the store fail after the question for an unfinished restore, and the first page.
   store_.LimitPages(1);
-  store_.Follow({.healthy = 1, .failing = 100, .failure = ToyStore::Failure::kRefusal});
+  store_.Follow({.healthy = 2, .failing = 100, .failure = ToyStore::Failure::kRefusal});
   const Result r = Run({"dump", Path("dump.tsv"), "--without", "column-families,ttl"});
   EXPECT_EQ(r.exit, 2);
   EXPECT_TRUE(Contains(r.err, "failed after 1 records"));
@@ -307,7 +307,7 @@ TEST_F(TinyKvCtl, KeepsTheOldFileIfADumpFails) {
 TEST_F(TinyKvCtl, DoesNotLoadTheOutputOfAFailedDump) {
   for (const char* key : {"a", "b"}) Run({"raw", "put", key, "v"});
   store_.LimitPages(1);
-  store_.Follow({.healthy = 1, .failing = 1, .failure = ToyStore::Failure::kRefusal});
+  store_.Follow({.healthy = 2, .failing = 1, .failure = ToyStore::Failure::kRefusal});
   const Result dumped = Run({"dump", "--without", "column-families,ttl"});
   EXPECT_EQ(dumped.exit, 2);
   EXPECT_TRUE(Contains(Run({"load", "-", "--cf", "lock"}, dumped.out).err, "cut off"));
