@@ -18,6 +18,7 @@
 #include "clients/ctl/text_format.h"
 #include "clients/ctl/time_text.h"
 #include "common/base/status.h"
+#include "common/base/tuple.h"
 #include "common/env/coroutine.h"
 #include "common/env/wait_for.h"
 
@@ -34,6 +35,21 @@ absl::StatusOr<std::string> KeyToWrite(const std::string& text) {
   TKV_ASSIGN_OR_RETURN(std::string key, Bytes(text));
   if (key.empty()) return InvalidArgument("the key is empty");
   return key;
+}
+
+// Returns the start and the end for the words [START [END]], or PREFIX --prefix.
+absl::StatusOr<std::pair<std::string, std::string>> BoundsOfWords(std::vector<std::string> words) {
+  words.resize(2);
+  const bool is_prefix = words[1] == "--prefix";
+  if (is_prefix) words[1].clear();
+  for (const std::string& word : words) {
+    if (!word.starts_with("--")) continue;
+    return InvalidArgument("a range is START END, or PREFIX --prefix. If ", Quote(word),
+                           " is a key, write \\x2d for its first character");
+  }
+  TKV_ASSIGN_OR_RETURN(const std::string start, is_prefix ? KeyToWrite(words[0]) : Bytes(words[0]));
+  TKV_ASSIGN_OR_RETURN(const std::string end, Bytes(words[1]));
+  return std::pair(start, is_prefix ? tuples::EndOfPrefix(start) : end);
 }
 
 absl::StatusOr<IsolationLevel> LevelOfName(const std::string& name) {
@@ -195,8 +211,8 @@ absl::Status TxnSession::GetForUpdate(const Args& args) {
 
 absl::Status TxnSession::Scan(const Args& args) {
   TKV_RETURN_IF_ERROR(CheckBegun());
-  TKV_ASSIGN_OR_RETURN(std::string start, Bytes(args.empty() ? "" : args[0]));
-  TKV_ASSIGN_OR_RETURN(std::string end, Bytes(args.size() < 2 ? "" : args[1]));
+  TKV_ASSIGN_OR_RETURN(auto bounds, BoundsOfWords(args));
+  auto& [start, end] = bounds;
   const uint64_t limit = is_script_ ? UINT64_MAX : session_.LimitOf(std::nullopt);
   // Read one more pair than the limit, to find out whether there are more.
   const size_t page_pairs = std::min<uint64_t>(limit, kTxnPagePairs - 1) + 1;
@@ -246,8 +262,8 @@ absl::Status TxnSession::Add(const Args& args) {
 
 absl::Status TxnSession::DeleteRange(const Args& args) {
   TKV_RETURN_IF_ERROR(CheckBegun());
-  TKV_ASSIGN_OR_RETURN(std::string start, Bytes(args[0]));
-  TKV_ASSIGN_OR_RETURN(std::string end, Bytes(args[1]));
+  TKV_ASSIGN_OR_RETURN(auto bounds, BoundsOfWords(args));
+  auto& [start, end] = bounds;
   if (!end.empty() && end < start) return InvalidArgument("the range ends before its start");
   return WaitFor(InlineExecutor(), txn_->DeleteRange(std::move(start), std::move(end)));
 }

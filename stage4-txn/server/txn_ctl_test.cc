@@ -196,6 +196,15 @@ TEST_F(TxnCtl, AddsToCountersAndDeletesRanges) {
   EXPECT_EQ(Command({"scan"}).out, "a\tx\nn\t-2\n");
 }
 
+// Tuples sort before the text "--prefix", so as an end it would include all later tenants.
+TEST_F(TxnCtl, TakesNoFlagForTheEndOfARange) {
+  ASSERT_EQ(Command({"txn"}, "begin\nput \\x01a 1\nput \\x02b 2\ncommit\n").exit, 0);
+  EXPECT_EQ(Command({"txn"}, "begin\ndelete-range \\x01 --prefx\ncommit\n").exit, 2);
+  EXPECT_EQ(Command({"txn"}, "begin\ndelete-range \"\" --prefix\ncommit\n").exit, 2);
+  EXPECT_EQ(Command({"txn"}, "begin\ndelete-range \\x01 --prefix\ncommit\n").exit, 0);
+  EXPECT_EQ(Command({"scan"}).out, "\\x02b\t2\n");
+}
+
 TEST_F(TxnCtl, CommitsNoHalfOfAScript) {
   for (const char* script :
        {"begin\nput ann 90\nput bob 110 coins\ncommit\n",
