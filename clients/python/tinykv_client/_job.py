@@ -120,7 +120,8 @@ class Job:
     def check_limit(self) -> None:
         """Raises UnavailableError after the end of a time_limit()."""
         if time.monotonic() >= self._limit:
-            raise self.given_up(UnavailableError("the time limit has passed"))
+            late = UnavailableError("the time limit has passed")
+            raise self.given_up(late) if self.errors else late
 
     def note(self, role: str, address: str, text: str) -> UnavailableError:
         """Records and returns the error of a server. `role` is empty if it is unknown."""
