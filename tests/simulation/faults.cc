@@ -212,6 +212,11 @@ void Faults::Separate(const std::vector<std::vector<sim::NodeId>>& sides,
 // Only one store is lost, because a region survives no more. The operator adds an empty one.
 void Faults::LoseStore(Host& store) {
   if (std::ranges::count(cluster_.stores(), &store) == 0) return;
+  // A region gives up a lagging copy on a full store. With a second loss, it would need a recovery.
+  const auto is_full = [&store](Host* other) {
+    return other != &store && other->disk().space().available < Plan::kReserveBytes;
+  };
+  if (std::ranges::any_of(cluster_.stores(), is_full)) return;
   std::erase(kinds_, Feature::kLostStore);
   cluster_.Log(Concat(store.name(), " is lost"));
   cluster_.LoseStore(store);
