@@ -31,6 +31,8 @@ std::optional<Operator> MoveTowards(const std::vector<StoreId>& chosen, const Re
     return can_move ? std::optional(PlanMove(region, *from, *to)) : std::nullopt;
   }
   if (region.leader().store_id() == chosen.front()) return std::nullopt;
+  // A repair would take the leadership from a busy store again, and so on for ever.
+  if (stores.Get(chosen.front()).stats.is_busy()) return std::nullopt;
   return PlanTransfer(region, chosen.front());
 }
 

@@ -47,6 +47,16 @@ TEST(ScatterRegion, SpreadsPeersAndLeadersEvenly) {
   }
 }
 
+TEST(ScatterRegion, LetsNoBusyStoreLead) {
+  StoreTable stores = StoresAt({"", "", ""});
+  const RegionReport region = ReportOf({.stores = {1, 2, 3}});
+  EXPECT_TRUE(MoveTowards({3, 1, 2}, region, stores).has_value());
+  schedulerpb::StoreStats stats = StatsOf(3);
+  stats.set_is_busy(true);
+  stores.SetStats(stats);
+  EXPECT_FALSE(MoveTowards({3, 1, 2}, region, stores).has_value());
+}
+
 TEST(ScatterRegion, GivesUpIfAStoreFails) {
   StoreTable stores = StoresAt({"", "", "", ""});
   const RegionReport region = ReportOf({.stores = {1, 2, 3}});
