@@ -64,8 +64,10 @@ TEST_F(CheckCtl, FindsDamageThatTheStoreThenRepairs) {
   const Result put = Command({"put", "city", "Hangzhou"});
   ASSERT_EQ(put.exit, 0) << put.err;
   // A start flushes the applied writes to a table. A follower may apply this one only later.
+  // The store may also replace or repair the table by itself, before the command has looked at it.
   std::string table;
-  for (int start = 0; start < 10 && table.empty(); ++start) {
+  Result found;
+  for (int start = 0; start < 10 && (table.empty() || found.exit == 0); ++start) {
     servers_.clear();
     StartAll();
     ASSERT_EQ(Command({"get", "city"}).out, "Hangzhou\n");
@@ -73,10 +75,9 @@ TEST_F(CheckCtl, FindsDamageThatTheStoreThenRepairs) {
     ASSERT_EQ(intact.exit, 0) << intact.out;
     EXPECT_TRUE(Contains(intact.out, " bytes checked, no damage\n")) << intact.out;
     table = Overwrite(DataOf(2) + "/kv", ".sst", "Hangzhou");
+    found = Command({"--json", "check"});
   }
   ASSERT_NE(table, "");
-
-  const Result found = Command({"--json", "check"});
   EXPECT_EQ(found.exit, 1);
   const std::vector<Json> stores = ParseJsonLines(found.out);
   ASSERT_EQ(stores.size(), 3u) << found.out;
