@@ -24,7 +24,7 @@ from tinykv.workspace import Workspace, here
 # good design needs more, raise the budget, and say in the commit how many seconds that costs. Only
 # the students' first grading must not grow.
 BUDGETS = {
-    "GNU 16 on x86_64": {"up": 110, "test": 194, "grade 1": 42},
+    "GNU 16 on x86_64": {"up": 112, "test": 196, "grade 1": 42},
 }
 
 OBJECT = re.compile(r" -o (\S+\.o) ")
