@@ -41,7 +41,8 @@ class Store:
 def test_a_scan_shows_the_writes_before_its_call(seed: int, is_old: bool) -> None:
     draw = Random(seed)
     store = Store(draw, is_old)
-    txn = Txn(mock.Mock(router=store), mock.Mock(), 9, 0.0, "snapshot")
+    cluster = mock.Mock(router=store, job=lambda _: mock.Mock(began=0.0, timeout=20.0))
+    txn = Txn(cluster, mock.Mock(), 9, 0.0, "snapshot")
     model = dict(store.data)
 
     def write(count: int) -> None:

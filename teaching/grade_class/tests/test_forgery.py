@@ -212,6 +212,7 @@ def write_release(root):
     copied = {"tools/main.py": "tools/main.py", "CMakePresets.json": "CMakePresets.json"}
     copied[autograde.ASSEMBLE] = "teaching/handout/files/assemble.py"
     copied |= {f"graders/task/{h}": f"graders/task/{h}" for h in TASK_HEADERS}
+    copied["common/base/strings.h"] = "common/base/strings.h"
     points = PART.format("1") + TASK.format("1-zero", 1, 10) + TASK.format("1-sums", 1, 90)
     files = {
         **{name: (here().root / source).read_bytes() for name, source in copied.items()},
