@@ -151,7 +151,9 @@ void Neighbours::OnAnswer(Link& link, absl::Status status) {
   if (absl::IsUnimplemented(status)) status = absl::OkStatus();  // It is a student's server.
   // A channel that has failed would pause before it connects again, and keep an old IP address.
   link.needs_channel = !status.ok();
-  if (status.ok() && link.has_worked && link.target.has_broken_stream) {
+  // A stalled server takes no messages either, and the network is not to blame for that.
+  if (status.ok() && link.has_worked && link.target.has_broken_stream &&
+      StateOf(link.answer.health()) != State::kStalled) {
     status = Unavailable(
         "it answers, but takes no Raft messages, which go to its cluster.listen if that is set");
   }
