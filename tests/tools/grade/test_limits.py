@@ -1,5 +1,6 @@
 """Tests that each kind of endless loop gets a verdict with its cause, and with small limits."""
 
+import fcntl
 import math
 import os
 import resource
@@ -39,6 +40,10 @@ class LimitsTest(GradeTest):
                 self.assertEqual([frame.offset for frame in frames.call_args[0][0]], [0x10])
                 self.assertFalse(causes.is_unexplained_crash(task))
                 self.assertLess(len(report.details(task)), 40)
+
+    def test_the_open_files_of_the_parent_do_not_count(self):
+        self.addCleanup(os.close, fcntl.fcntl(2, fcntl.F_DUPFD_CLOEXEC, 300))
+        self.assertEqual(self.limited("searches", descriptors=256).verdict, "passed")
 
     def test_a_file_outside_the_temporary_folder_cannot_grow_beyond_the_limit(self):
         task = self.limited("appends", disk_bytes=MIB)

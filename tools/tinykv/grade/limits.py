@@ -127,7 +127,7 @@ class Meter:
             what = f"had more than {limits.threads} threads"
             return Excess(max(threads, key=threads.__getitem__), what)
         for pid, state in states.items():
-            if state.get("FDSize", 0) > limits.descriptors:  # The kernel doubles this table.
+            if state.get("FDSize", 0) > limits.descriptors and has_files(pid, limits.descriptors):
                 return Excess(pid, f"had more than {limits.descriptors} open files")
         return None
 
@@ -212,6 +212,19 @@ def memory_in(status: dict[str, int]) -> int:
 def memory_of(pid: int) -> int:
     """Returns the bytes of memory and swap space that a process uses now."""
     return memory_in(numbers_in(f"{pid}/status"))
+
+
+def has_files(pid: int, count: int) -> bool:
+    """Returns whether a process with room for more than `count` open files really has more.
+
+    The kernel doubles this room when it is full, but a process also inherits it from its parent.
+    """
+    try:
+        return len(os.listdir(f"/proc/{pid}/fd")) > count
+    except PermissionError:  # A grader with a key hides its files.
+        return numbers_in(f"{pid}/status").get("FDSize", 0) > numbers_in("self/status")["FDSize"]
+    except FileNotFoundError:  # It has ended.
+        return False
 
 
 def written_by(pid: int) -> int:
