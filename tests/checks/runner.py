@@ -221,8 +221,12 @@ class Runner:
                 say(f"\n== {check.name} has failed: {check.command}")
                 for line in excerpt_of(self._lines(check)):
                     say(line[:COLUMNS_MAX])
+        say("")
+        for check in (one for one in checks if results[one.name].failed):
+            for line in [line for line in self._lines(check) if line.startswith("FAILED ")][:5]:
+                say(f"{check.name}: {line}"[:COLUMNS_MAX])
         width = max(map(len, ["check", *results]))
-        say(f"\n{'check':<{width}}  result  passed  failed  wall s  processor s")
+        say(f"{'check':<{width}}  result  passed  failed  wall s  processor s")
         for name, one in results.items():
             numbers = f"{one.passed:6}  {one.failed:6}  {one.wall:6.0f}  {one.processor:11.0f}"
             say(f"{name:<{width}}  {verdict_of(one)}  {numbers}")
