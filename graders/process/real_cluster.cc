@@ -48,6 +48,14 @@ bool IsReplicated(const ClusterStatus& status) {
          });
 }
 
+// A member of a new cluster that has missed the first election votes only when it has an entry of a
+// later term. Until then, the cluster does not survive the loss of another member.
+bool MayVote(const StoreCondition& store) {
+  return std::ranges::all_of(store.status.peers(), [](const kvrpcpb::PeerStatus& peer) {
+    return peer.leader_store_id() != 0 && peer.last_term() == peer.term();
+  });
+}
+
 asio::awaitable<bool> Paused(Executor& timers, Duration time) {
   co_await SleepFor(timers, time);
   co_return true;
@@ -126,7 +134,9 @@ Result RealCluster::Start() {
     server.process = *std::move(process);
     events_.push_back(server.name + " starts");
   }
-  return AwaitStatus("each region has a leader and three copies", IsReplicated);
+  return AwaitStatus("each region has a leader and three copies", [&](const ClusterStatus& status) {
+    return IsReplicated(status) && (stage_ >= 3 || std::ranges::all_of(status.stores, MayVote));
+  });
 }
 
 Result RealCluster::StartClients(const ClientStep& step, uint64_t seed) {

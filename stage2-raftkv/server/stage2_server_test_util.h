@@ -98,8 +98,20 @@ class Stage2Server : public testing::Test {
         std::make_unique<StoreProcess>(words, Concat(directory_.path(), "/errors-", store));
   }
 
-  void StartNewCluster() {
-    for (const auto& [store, place] : places_) Start(store, {{"--cluster.new", "true"}});
+  // Waits until all have joined. One that has missed the first election needs both others for this.
+  void StartNewCluster(Flags changes = {}) {
+    changes["--cluster.new"] = "true";
+    for (const auto& [store, place] : places_) Start(store, changes);
+    for (const auto& [store, place] : places_) EXPECT_TRUE(HasJoined(store)) << store;
+  }
+
+  // Waits until `store` knows a leader, and may vote.
+  bool HasJoined(int store) const {
+    return Eventually([&] {
+      nlohmann::json status = StatusOf(store);
+      nlohmann::json& region = status["regions"][0];
+      return region["rejoining"] == "" && region["leader_store"] > 0;
+    });
   }
 
   int End(int store, int signal) {
@@ -191,14 +203,7 @@ class Stage2Server : public testing::Test {
   }
 
   // Waits until `store` has recovered all lost data.
-  bool Rejoins(int store) const {
-    return Eventually([&] {
-             const nlohmann::json status = StatusOf(store);
-             return status.is_object() && status.value("serving", false) &&
-                    status["regions"][0]["rejoining"] == "";
-           }) &&
-           CatchesUp(store);
-  }
+  bool Rejoins(int store) const { return HasJoined(store) && CatchesUp(store); }
 
   // Returns whether `status` is an error with the address of `leader`.
   bool NamesLeader(const absl::Status& status, int leader) const {

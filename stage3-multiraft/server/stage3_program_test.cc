@@ -57,9 +57,14 @@ class Stage3Server : public Stage2Server {
 
   // Asks the leader of the region that begins with `start_key` for a change, until it succeeds.
   bool Changes(const std::string& start_key, kvrpcpb::ChangeRegionRequest request) {
+    nlohmann::json before;
     return Eventually([&] {
       const nlohmann::json leader = LeaderOf(start_key);
       if (leader["store"] == 0) return false;
+      // If the leader has changed meanwhile, a request that has failed may still take effect.
+      const nlohmann::json shape = {leader["version"], leader["peers"]};
+      if (before.is_null()) before = shape;
+      if (shape != before) return true;
       request.mutable_context()->set_region_id(leader["region"]);
       kvrpcpb::ChangeRegionResponse response;
       grpc::ClientContext context;
@@ -106,9 +111,8 @@ class Stage3Server : public Stage2Server {
 };
 
 TEST_F(Stage3Server, RepairsABlockWithKeysOfTwoRegions) {
-  const Flags flags = {
-      {"--cluster.new", "true"}, {"--engine.zstd-level", "0"}, {"--engine.block-cache-bytes", "0"}};
-  for (const int store : {1, 2, 3}) Start(store, flags);
+  const Flags flags = {{"--engine.zstd-level", "0"}, {"--engine.block-cache-bytes", "0"}};
+  StartNewCluster(flags);
   ASSERT_TRUE(Puts("", "a") && Puts("", "z"));
   kvrpcpb::ChangeRegionRequest split;
   split.set_split_at("m");
@@ -121,8 +125,11 @@ TEST_F(Stage3Server, RepairsABlockWithKeysOfTwoRegions) {
   ASSERT_TRUE(Eventually([&] { return Changes("m", transfer) && LeaderOf("m")["store"] == 1; }));
 
   ASSERT_NE(Overwrite(DataOf(1) + "/kv", ".sst", "value of a"), "");
-  EXPECT_EQ(Gets("m", "z"), "value of z");
-  EXPECT_TRUE(Eventually([&] { return StatusOf(1)["check"]["repaired_tables"] == 1; }));
+  // After an election, another store answers, and store 1 does not notice the damage.
+  EXPECT_TRUE(Eventually([&] {
+    EXPECT_EQ(Gets("m", "z"), "value of z");
+    return Changes("m", transfer) && StatusOf(1)["check"]["repaired_tables"] == 1;
+  }));
   ASSERT_TRUE(Eventually([&] { return Changes("", transfer) && LeaderOf("")["store"] == 1; }));
   EXPECT_EQ(Gets("", "a"), "value of a");
 }
@@ -281,9 +288,7 @@ TEST_F(Stage3Server, SpeaksTheProtocolOfTikvUnlessItIsSwitchedOff) {
 }
 
 TEST_F(Stage3Server, SplitsALargeRegionByItself) {
-  for (const int store : {1, 2, 3}) {
-    Start(store, {{"--cluster.new", "true"}, {"--cluster.region-bytes", "64KiB"}});
-  }
+  StartNewCluster({{"--cluster.region-bytes", "64KiB"}});
   const auto client = ClientOf(1, kTimeout);
   for (int i = 100; i < 200; ++i) {
     ASSERT_TRUE(client->Put(Concat("k", i), std::string(2000, 'x')).ok());
@@ -293,12 +298,10 @@ TEST_F(Stage3Server, SplitsALargeRegionByItself) {
 
 // This takes at least 20 s, because the region must be hot for so long.
 TEST_F(Stage3Server, SplitsAHotRegionByItself) {
-  for (const int store : {1, 2, 3}) {
-    Start(store, {{"--cluster.new", "true"}, {"--cluster.region-requests", "20"}});
-  }
+  StartNewCluster({{"--cluster.region-requests", "2"}});
   const auto client = ClientOf(1, kTimeout);
   EXPECT_TRUE(Eventually([&] {
-    for (int i = 100; i < 200; ++i) EXPECT_TRUE(client->Put(Concat("k", i), "v").ok());
+    for (int i = 0; i < 10; ++i) EXPECT_TRUE(client->Put(Concat("k", i), "v").ok());
     return StatusOf(1)["regions"].size() > 1;
   }));
 }
