@@ -1,5 +1,7 @@
 #include "common/client/txn/blocking.h"
 
+#include <algorithm>
+#include <chrono>
 #include <exception>
 #include <memory>
 
@@ -51,6 +53,8 @@ absl::StatusOr<uint64_t> RunOnThisThread(Database& database, std::optional<Isola
                                          Duration limit) {
   Burst::End();
   RunScope* const outer = run_of_thread;
+  // An outer run may have the turn for a key, and waits for this one. Limited runs take no turns.
+  if (outer != nullptr) limit = std::min<Duration>(limit, std::chrono::days(365));
   RunScope scope(outer);
   run_of_thread = &scope;
   const absl::Cleanup leave = [outer] { run_of_thread = outer; };

@@ -166,6 +166,18 @@ TEST_P(LibraryCalls, ARetryDoesNotRepeatANestedCommit) {
   EXPECT_EQ(blocking::Get(*database_, "a").value(), "1");
 }
 
+TEST_P(LibraryCalls, ANestedRunDoesNotWaitForTheTurnOfItsOuterRun) {
+  int attempts = 0;
+  const auto body = [&](blocking::Transaction& txn) {
+    txn.Put("a", "outer");
+    if (++attempts == 1) return std::async(std::launch::async, [&] { return Write("a"); }).get();
+    return attempts == 2 ? Write("a", "inner") : absl::OkStatus();
+  };
+  EXPECT_EQ(blocking::RunWith(*database_, IsolationLevel::kSnapshot, body).status(),
+            absl::OkStatus());
+  EXPECT_EQ(blocking::Get(*database_, "a").value(), "outer");
+}
+
 TEST_P(LibraryCalls, TheDefaultLevelChecksTheLoneReadsOfABody) {
   int attempts = 0;
   const auto body = [&](blocking::Transaction& txn) -> absl::Status {
