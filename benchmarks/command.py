@@ -32,8 +32,7 @@ Builds a benchmark and runs it. WHAT is
              a spike, a hot counter and costly scans, in C++ and in Python
   stores     the rate of 3 to 12 stores, next to independent clusters, and while stores are added
   ycsb       workloads A to F of go-ycsb, with raw requests and with transactions
-  python     transactions of our client for Python, next to tikv-client from PyPI; with
-             --against postgres, its processor time next to that of psycopg
+  python     the processor time and the rate of our client for Python, next to psycopg
   restore    backup and restore on the default cluster, next to load; a continuous backup
   scale      ten large loads into the default cluster, and its disk space after a deletion
   lsm        reads and writes of the storage engine; with --against rocksdb,leveldb next to

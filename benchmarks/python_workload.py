@@ -1,6 +1,6 @@
-"""Runs one workload of ./tinykv bench python --against postgres.
+"""Runs one workload of ./tinykv bench python.
 
-Usage: processor_time.py tinykv-client|psycopg ADDRESS increment|read threads|tasks COUNT SECONDS
+Usage: python_workload.py tinykv-client|psycopg ADDRESS increment|read threads|tasks COUNT SECONDS
 
 It prints the transactions per second, and the microseconds of processor time that all threads of
 this process have used for each. Each thread or task has its own key. An increment is serializable.

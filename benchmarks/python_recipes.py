@@ -1,6 +1,6 @@
 """Measures the recipes of docs/use/background-work.md at two sizes, one ten times the other.
 
-Usage: recipe_costs.py ADDRESS
+Usage: python_recipes.py ADDRESS
 
 It needs an empty cluster. It prints the microseconds of processor time that this process has used
 for each job, session and commit, and the time that has passed for each.
@@ -27,7 +27,7 @@ from tinykv_client import (
     pack,
 )
 
-MANUAL = Path(__file__).resolve().parents[3] / "docs/use/background-work.md"
+MANUAL = Path(__file__).resolve().parents[1] / "docs/use/background-work.md"
 WORKERS = 8
 PRODUCERS = 100
 KEYS_PER_COMMIT = 5
