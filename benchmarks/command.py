@@ -34,7 +34,7 @@ Builds a benchmark and runs it. WHAT is
   ycsb       workloads A to F of go-ycsb, with raw requests and with transactions
   python     the processor time and the rate of our client for Python, next to psycopg
   restore    backup and restore on the default cluster, next to load; a continuous backup
-  scale      ten large loads into the default cluster, and its disk space after a deletion
+  scale      ten large loads into the default cluster, and the cost of their compactions
   lsm        reads and writes of the storage engine; with --against rocksdb,leveldb next to
              RocksDB and LevelDB
 

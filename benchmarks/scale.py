@@ -1,7 +1,6 @@
-"""./tinykv bench scale: measures the default cluster while its data grows, and after a deletion."""
+"""./tinykv bench scale: measures the default cluster while its data grows."""
 
 import argparse
-import base64
 import contextlib
 import itertools
 import random
@@ -10,9 +9,8 @@ from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from tinykv.console import Failure, Step, say
+from tinykv.console import Failure, say
 from tinykv.flags import Parser
-from tinykv.soak.servers import disk_bytes
 from tinykv.workspace import Workspace
 
 from tests.harness import PROGRAMS, find_programs, temporary_folder
@@ -23,14 +21,6 @@ from .loading import KEY_BYTES, TEXT_BYTES, Client, new_cluster, write_records
 RECORD_BYTES = KEY_BYTES + 2 * TEXT_BYTES
 READS = 1000  # after each load
 ENGINE_THREADS = "engine"  # These threads flush and compact.
-
-DELETED_RECORDS = 40_000
-DELETED_VALUE_BYTES = 4000
-KEEP_SECONDS = 10
-
-# The wait for the disk space ends at this part of it, or after this time.
-SPACE_RATIO_MAX = 0.1
-SPACE_SECONDS_MAX = 300
 
 
 @dataclass(frozen=True)
@@ -47,24 +37,13 @@ class Load:
     regions: int = 0  # after the load
 
 
-@dataclass(frozen=True)
-class Space:
-    """The disk space of all stores, before a deletion and `seconds` after the versions expire."""
-
-    before_bytes: int
-    after_bytes: int
-    seconds: float
-
-
 def parse(words: Sequence[str]) -> argparse.Namespace:
     """Parses the flags of ./tinykv bench scale."""
     parser = Parser(
         prog="./tinykv bench scale",
-        description="Loads a scheduler and three stores again and again. Then deletes all of "
-        "160 MB in another cluster.",
+        description="Loads a scheduler and three stores again and again.",
     )
     parser.add_argument("--memory", metavar="SIZE", help="memory_bytes of the stores, as 400MiB")
-    parser.add_argument("--only", choices=["loads", "space"], help="measure only this")
     numbers = (
         ("--records", 1_000_000, READS, 100_000_000, "records of each load"),
         ("--loads", 10, 1, 1000, "number of loads"),
@@ -77,20 +56,11 @@ def bench(workspace: Workspace, words: Sequence[str]) -> int:
     options = parse(words)
     programs = find_programs(workspace, options.programs, PROGRAMS)
     flags = ["--memory-bytes", options.memory] if options.memory else []
-    content: dict[str, object] = {}
     with contextlib.ExitStack() as stack:
         folder = temporary_folder(workspace.state, stack)
-        if options.only != "space":
-            loads = measure_loads(programs, folder, flags, options.loads, options.records)
-            say(loads_text(loads))
-            content["rows"] = [asdict(load) for load in loads]
-        if options.only != "loads":
-            flags += ["--txn.keep-versions", f"{KEEP_SECONDS}s"]
-            with new_cluster(programs, folder / "space", flags) as client:
-                space = measure_space(client, folder / "space")
-            say(space_text(space))
-            content["space"] = asdict(space)
-    write_json(options.json, **content)
+        loads = measure_loads(programs, folder, flags, options.loads, options.records)
+    say(loads_text(loads))
+    write_json(options.json, rows=list(map(asdict, loads)))
     return 0
 
 
@@ -150,27 +120,6 @@ def read_latencies(client: Client, files: Sequence[Path]) -> list[float]:
     return latencies
 
 
-def measure_space(client: Client, folder: Path) -> Space:
-    """Loads and deletes records. Waits until the disk space is back, or the time is over."""
-    file, generator = folder / "records.tsv", random.Random(1)
-    with file.open("wb") as out:
-        for number in range(DELETED_RECORDS):
-            value = base64.b64encode(generator.randbytes(DELETED_VALUE_BYTES * 3 // 4))
-            out.write(b"key-%08d\t%s\n" % (number, value))
-    client.measure("load", DELETED_RECORDS, "load", "--format", "dump", file)
-    stores = list(folder.glob("store-?"))
-    before = sum(map(disk_bytes, stores))
-    client.measure("delete", DELETED_RECORDS, "delete", "key-", "--prefix")
-    with Step("waiting for the disk space"):
-        time.sleep(KEEP_SECONDS)
-        expired = time.monotonic()
-        while True:
-            space = Space(before, sum(map(disk_bytes, stores)), time.monotonic() - expired)
-            if space.after_bytes <= SPACE_RATIO_MAX * before or space.seconds >= SPACE_SECONDS_MAX:
-                return space
-            time.sleep(1)
-
-
 def loads_text(loads: Sequence[Load]) -> str:
     """Returns a table of the loads, and compares them with the first."""
     lines = ["load  records/s  written/loaded  read p50 ms  read p99 ms  peak MiB  regions"]
@@ -193,12 +142,3 @@ def loads_text(loads: Sequence[Load]) -> str:
         f"the slowest load has {slowest:.2f} of the rate of the first",
     ]
     return "\n".join(lines)
-
-
-def space_text(space: Space) -> str:
-    """Returns how much of the disk space is back."""
-    ratio = space.after_bytes / space.before_bytes
-    return (
-        f"{space.seconds:.0f} s after the versions expire, the stores need {ratio:.2f} of their "
-        f"{space.before_bytes / 1e6:.0f} MB"
-    )

@@ -14,7 +14,7 @@ class ScaleTest(ScratchTest):
     @unittest.skipUnless((BIN / "stage4-server").exists(), "needs ./tinykv build")
     def test_each_load_gets_a_row_and_no_data_remains(self):
         file, state = self.root / "rows.json", self.workspace.state
-        words = ["--records=1000", "--loads=2", "--only=loads", "--memory=400MiB", f"--json={file}"]
+        words = ["--records=1000", "--loads=2", "--memory=400MiB", f"--json={file}"]
         with contextlib.redirect_stdout(io.StringIO()):
             self.assertEqual(scale.bench(self.workspace, [f"--programs={BIN}", *words]), 0)
         _, last = json.loads(file.read_text())["rows"]
