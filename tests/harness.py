@@ -191,6 +191,12 @@ class Ctl:
         )
         return done
 
+    def must(self, *words: object, typed: str = "") -> str:
+        """Runs a command once, and returns its output. It must succeed."""
+        done = self(*words, typed=typed)
+        assert done.returncode == 0, done
+        return done.stdout
+
     def spawn(self, *words: object, **options: Any) -> subprocess.Popen[Any]:
         """Starts a command with three pipes for text. `options` are arguments of Popen."""
         pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)

@@ -123,7 +123,8 @@ class ClusterTest(ScratchTest):
         self.ctl = ctl = self.cluster.ctl
         ctl.cwd, ctl.poll_seconds = self.root, 0.5
         ctl.check = lambda: None  # Many tests expect a server to end.
-        self.addresses, self.insist, self.objects = ctl.addresses, ctl.insist, ctl.objects
+        self.must, self.insist = ctl.must, ctl.insist
+        self.addresses, self.objects = ctl.addresses, ctl.objects
         self.regions, self.split, self.timestamp = ctl.regions, ctl.split, ctl.timestamp
 
     @property

@@ -35,10 +35,6 @@ class BackupSteps(ClusterTest):
             self.add_store(*flags, stage=stage)
         self.insist("doctor" if stores >= 3 else "scan")
 
-    def must(self, *words, typed=""):
-        self.assertEqual(self.ctl(*words, typed=typed).returncode, 0, self.last)
-        return self.last.stdout
-
     def assert_refused(self, text, *words):
         self.assertEqual(self.ctl(*words).returncode, 2, self.last)
         self.assertIn(text, self.last.stderr)

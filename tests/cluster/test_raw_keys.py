@@ -1,5 +1,7 @@
 """Raw keys next to transactions, on real servers."""
 
+from functools import partial
+
 from .cluster import ClusterTest
 
 FAMILIES = ("default", "lock", "write")
@@ -11,10 +13,9 @@ def lines(value, count=300):
 
 
 class RawKeysTest(ClusterTest):
-    def must(self, *words, typed=""):
-        result = self.ctl("--deadline", "60s", *words, typed=typed)
-        self.assertEqual(result.returncode, 0, result)
-        return result.stdout
+    def setUp(self):
+        super().setUp()
+        self.must = partial(self.ctl.must, "--deadline", "60s")
 
     def fill(self):
         self.must("load", "-", typed=lines("t" * 300))

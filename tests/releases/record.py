@@ -17,12 +17,13 @@ import tempfile
 from pathlib import Path
 
 from tests.cluster.dead_client import DeadClient, field
+from tests.harness import WAIT_SECONDS_MAX
 from teaching.grade_class.tests.test_command import HALF, RELEASE, RIGHT
 from teaching.handout.tree import ENGINE_OF_STAGES, GIVEN, TRACK
 from tinykv.classroom.autograde import ASSEMBLE
 from tinykv.workspace import EDITABLE
 
-from .servers import SECONDS_MAX, Servers
+from .servers import Servers
 
 Commands = list[list[str]]
 
@@ -102,41 +103,37 @@ solved = ["2c"]
 def run(servers: Servers, *commands: list[str]) -> None:
     """Runs commands that must succeed."""
     for words in commands:
-        assert servers.ctl(*words)[0] == 0, words
+        servers.ctl.must(*words)
 
 
 def note(servers: Servers, commands: Commands, file: Path) -> None:
     """Writes commands with their exit status and their output to a file."""
-    file.write_text(json.dumps([[words, *servers.ctl(*words)] for words in commands]))
+    answers = ((words, servers.ctl(*words)) for words in commands)
+    file.write_text(json.dumps([[words, done.returncode, done.stdout] for words, done in answers]))
 
 
-def timestamp(servers: Servers) -> int:
-    """Returns a new timestamp."""
-    return int(servers.ctl("tso")[1].split()[1])
-
-
-def regions_of(servers: Servers) -> list[dict]:
-    """Returns the regions in the order of their keys."""
-    return [json.loads(line) for line in servers.ctl("--json", "region", "list")[1].splitlines()]
+def dead_client(servers: Servers, keys: list[str]) -> DeadClient:
+    """Begins a transaction of these keys."""
+    ctl = servers.ctl
+    return DeadClient(ctl.addresses(), ctl.timestamp(), [*map(str.encode, keys)], ctl.regions())
 
 
 def leave_locks(servers: Servers) -> None:
     """Leaves a transaction that has committed only its primary key, and one that has not."""
-    for name in (b"committed", b"abandoned"):
-        client = DeadClient(servers.store, timestamp(servers), [name + b"/1", name + b"/2"])
+    for name in ("committed", "abandoned"):
+        client = dead_client(servers, [f"{name}/1", f"{name}/2"])
         client.prewrite(b"yes", ttl_ms=1)
-        if name == b"committed":
-            client.commit_primary(timestamp(servers))
+        if name == "committed":
+            client.commit_primary(servers.ctl.timestamp())
 
 
 def leave_async_locks(servers: Servers) -> None:
     """Leaves the transactions of ASYNC_KEYS. async.json gets their commit timestamps, or null."""
-    servers.wait_for(lambda: len(regions_of(servers)) == 2)
-    regions = regions_of(servers)
+    servers.ctl.until("there are two regions", lambda: len(servers.ctl.regions()) == 2)
     commits: dict[str, int | None] = {}
     for name, keys in ASYNC_KEYS.items():
         run(servers, *(["put", key, "old"] for key in keys))
-        client = DeadClient(servers.store, timestamp(servers), [*map(str.encode, keys)], regions)
+        client = dead_client(servers, keys)
         locked = {"no-secondary": keys[:1], "no-primary": keys[1:]}.get(name, keys)
         lowest = [client.prewrite_async(key.encode(), b"new", ttl_ms=1) for key in locked]
         commits[name] = max(lowest) if locked == keys else None
@@ -147,13 +144,12 @@ def leave_async_locks(servers: Servers) -> None:
 
 def leave_pessimistic_locks(servers: Servers) -> None:
     """Kills a session that has locks. They expire here, so that no later clock matters."""
-    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
-    with subprocess.Popen(servers.ctl_command("txn"), text=True, **pipes) as session:
+    with servers.ctl.spawn("txn", stderr=None) as session:
         for line in ("begin", *(f"get-for-update {key}" for key in RESERVED)):
             print(line, file=session.stdin, flush=True)
             assert session.stdout.readline()
         session.kill()
-    servers.wait_for(lambda: "running" not in servers.ctl("locks")[1])
+    servers.ctl.until("the locks expire", lambda: "running" not in servers.ctl.insist("locks"))
 
 
 def write_raw_keys_and_backups(servers: Servers) -> None:
@@ -178,7 +174,7 @@ def write_raw_keys_and_backups(servers: Servers) -> None:
 def write(servers: Servers, stage: int) -> None:
     """Writes the keys that each stage has."""
     rows = "".join(f"key/{i:03}\tvalue \\x00\\xff {i}\n" for i in range(200))
-    assert servers.ctl("load", "-", typed=rows)[0] == 0
+    servers.ctl.must("load", "-", typed=rows)
     more = {
         2: [["backup", "old"]],
         3: [["put", "lease", "ann", *FOREVER], ["region", "split", "1", "key/100"]],
@@ -191,12 +187,12 @@ def write_default_cluster(servers: Servers) -> Commands:
     servers.wait_for_highest_level()
     # Without the hold, the stores would collect the old versions and locks right after a start.
     run(servers, ["gc", "hold", "audit", *FOREVER], ["put", "key", "old"])
-    before = str(timestamp(servers))
+    before = str(servers.ctl.timestamp())
     write(servers, 4)
     run(servers, ["put", "key", "value"], ["dump", "dump.tsv"], ["compact"])
     write_raw_keys_and_backups(servers)
     keys = field(2, b"key/020") + field(3, b"key/030")
-    DeadClient(servers.store, 0, []).call("UnsafeDestroyRange", keys, service="tikvpb.Tikv")
+    DeadClient(servers.store.address, 0, []).call("UnsafeDestroyRange", keys, service="tikvpb.Tikv")
     leave_locks(servers)
     run(servers, ["region", "split", "1", "key/100"])
     leave_async_locks(servers)
@@ -208,12 +204,15 @@ def write_default_cluster(servers: Servers) -> Commands:
 
 def kill_during_merge(servers: Servers) -> None:
     """Lets the scheduler order a merge, during which KILLER ends the store."""
-    scheduler = servers.children.pop(0)
-    scheduler.kill()
-    scheduler.wait()
-    servers.start_scheduler("--scheduler.merge-delay", "1s")
-    assert servers.children[0].wait(SECONDS_MAX) == -signal.SIGKILL
-    assert "merged two regions" not in (servers.folder / "log").read_text()
+    servers.scheduler.restart("--scheduler.merge-delay", "1s")
+    assert servers.store.process.wait(WAIT_SECONDS_MAX) == -signal.SIGKILL
+    assert not servers.has_logged("merged two regions")
+
+
+def remove_logs(folder: Path) -> None:
+    """Removes the logs of the servers, which do not belong in the archive."""
+    for log in folder.glob("*.log"):
+        log.unlink()
 
 
 def record_stage(programs: Path, stage: int, folder: Path) -> None:
@@ -222,7 +221,7 @@ def record_stage(programs: Path, stage: int, folder: Path) -> None:
     commands = COMMANDS
     with Servers(programs, folder) as servers:
         if stage == 4:
-            killer = servers.environment["LD_PRELOAD"] = str(folder.with_name("killer.so"))
+            killer = servers.store.env["LD_PRELOAD"] = str(folder.with_name("killer.so"))
             compiler = ["c++", "-std=c++20", "-shared", "-fPIC", "-xc++", "-", "-o", killer]
             subprocess.run(compiler, input=KILLER, text=True, check=True)
         servers.start_stage(stage, "--cluster.new", "true")
@@ -230,7 +229,7 @@ def record_stage(programs: Path, stage: int, folder: Path) -> None:
             commands = write_default_cluster(servers) + commands
         else:
             write(servers, stage)
-    (folder / "log").unlink()
+    remove_logs(folder)
     with Servers(programs, shutil.copytree(folder, folder.with_suffix(".copy"))) as servers:
         if stage == 4:
             note(servers, OFFLINE_COMMANDS, folder / "offline.json")
@@ -248,20 +247,21 @@ def record_continuous_backup(programs: Path, folder: Path) -> None:
         servers.start_stage(4, "--cluster.new", "true")
         servers.wait_for_highest_level()
         write(servers, 4)
-        servers.start("tinykv-ctl", "--address", servers.store, "backup", "--follow", "--to=backup")
-        servers.wait_for(lambda: servers.ctl("verify-backup", "backup")[0] == 0)
+        backup = servers.stack.enter_context(servers.ctl.spawn("backup", "--follow", "--to=backup"))
+        servers.stack.callback(backup.kill)
+        servers.ctl.insist("verify-backup", "backup")
         for changes in (
             [],
             [["put", "key/010", "long " * 100], ["put", "key/200", ""], ["delete", "key/011"]],
             [["put", "key/011", "杭州"], ["delete", "key/200"]],
         ):
             run(servers, *changes)
-            moment = timestamp(servers)
-            dumps[moment] = servers.ctl("dump")[1]
-            servers.wait_until("dump", "--backup", str(folder / "backup"), "--at", str(moment))
+            moment = servers.ctl.timestamp()
+            dumps[moment] = servers.ctl.must("dump")
+            servers.ctl.insist("dump", "--backup", "backup", "--at", moment)
     for name in ("store", "scheduler"):
         shutil.rmtree(folder / name)
-    (folder / "log").unlink()
+    remove_logs(folder)
     (folder / "dumps.json").write_text(json.dumps(dumps))
 
 

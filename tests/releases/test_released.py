@@ -62,15 +62,15 @@ class ReleaseTest(ScratchTest):
         """Repeats recorded commands. They must find the same data, but may say more about it."""
         for words, status, recorded in answers:
             lacks_flag = "dump" in words and WITHOUT not in words  # It is new in 2.0.
-            found, output = servers.ctl(*words, *([WITHOUT] if lacks_flag else []))
-            self.assertEqual(found, status, words)
+            done = servers.ctl(*words, *([WITHOUT] if lacks_flag else []))
+            self.assertEqual(done.returncode, status, done)
             if "--json" in words:
-                old, new = ([*map(json.loads, text.splitlines())] for text in (recorded, output))
+                old, new = ([*map(json.loads, one.splitlines())] for one in (recorded, done.stdout))
                 self.assertEqual(len(new), len(old), words)
                 for before, now in zip(old, new, strict=True):
                     self.assertEqual({name: now.get(name) for name in before}, before, words)
             elif words[:2] not in FOR_PEOPLE:
-                self.assertEqual(output, recorded, words)  # It has only keys and values.
+                self.assertEqual(done.stdout, recorded, words)  # It has only keys and values.
 
 
 @needs(NAMES)
@@ -84,10 +84,10 @@ class ReleasedDataTest(ReleaseTest):
             with self.subTest(stage=stage), Servers(PROGRAMS, folder) as servers:
                 servers.start_stage(stage)
                 self.compare(servers, self.answers(stage))
-                self.assertEqual(servers.ctl("put", "key/007", "changed")[0], 0)
+                servers.ctl.must("put", "key/007", "changed")
                 if stage == 4:
-                    self.assertEqual(servers.ctl("get", "committed/2"), (0, "yes\n"))
-                    self.assertEqual(servers.ctl("get", "abandoned/2")[0], 1)
+                    self.assertEqual(servers.ctl.must("get", "committed/2"), "yes\n")
+                    self.assertEqual(servers.ctl("get", "abandoned/2").returncode, 1)
 
     def test_a_backup_is_restored(self):
         with Servers(PROGRAMS, self.root) as servers:
@@ -100,8 +100,8 @@ class ReleasedDataTest(ReleaseTest):
         self.file("dump.tsv", dump)
         with Servers(PROGRAMS, self.root) as servers:
             servers.start_stage(4, "--cluster.new", "true")
-            self.assertEqual(servers.ctl("load", "dump.tsv")[0], 0)
-            self.assertEqual(servers.ctl("dump"), (0, dump))
+            servers.ctl.must("load", "dump.tsv")
+            self.assertEqual(servers.ctl.must("dump"), dump)
 
 
 class FirstDataTest(ReleasedDataTest):
@@ -141,13 +141,13 @@ class Version12DataTest(ReleasedDataTest):
         dumps = json.loads((folder / "dumps.json").read_text())
         self.assertEqual(len(set(dumps.values())), 3)
         with Servers(PROGRAMS, folder) as servers:
-            self.assertEqual(servers.ctl("verify-backup", "backup")[0], 0)
+            servers.ctl.must("verify-backup", "backup")
             for moment, dump in dumps.items():
-                self.assertEqual(servers.ctl("dump", "--backup=backup", "--at", moment), (0, dump))
+                self.assertEqual(servers.ctl.must("dump", "--backup=backup", "--at", moment), dump)
             servers.start_stage(4, "--cluster.new", "true")
             servers.wait_for_highest_level()
-            self.assertEqual(servers.ctl("restore", "backup")[0], 0)
-            self.assertEqual(servers.ctl("dump"), (0, dumps[max(dumps, key=int)]))
+            servers.ctl.must("restore", "backup")
+            self.assertEqual(servers.ctl.must("dump"), dumps[max(dumps, key=int)])
 
 
 @needs(NAMES[3:])
@@ -166,35 +166,35 @@ class LevelThreeDataTest(ReleaseTest):
             # This is the recorded merge, because a new one would begin only after ten minutes.
             servers.wait_for_log("merged two regions|gave up a merge")
             self.compare(servers, self.answers(4))
-            self.assertIn("audit", servers.ctl("gc", "show")[1])
+            self.assertIn("audit", servers.ctl.must("gc", "show"))
             self.check_lease(servers)
 
     def test_the_locks_are_resolved(self):
         with Servers(PROGRAMS, self.root / "stage4") as servers:
             servers.start_stage(4)
-            self.assertEqual(servers.ctl("locks")[1].count("pessimistic"), len(RESERVED))
-            self.assertEqual(servers.ctl("put", RESERVED[0], "new")[0], 0)
+            self.assertEqual(servers.ctl.must("locks").count("pessimistic"), len(RESERVED))
+            servers.ctl.must("put", RESERVED[0], "new")
             script = f"begin\nget-for-update {RESERVED[1]}\nput {RESERVED[1]} new\ncommit\n"
-            self.assertEqual(servers.ctl("txn", typed=script)[0], 0)
+            servers.ctl.must("txn", typed=script)
             for key in RESERVED:
-                self.assertEqual(servers.ctl("get", key), (0, "new\n"))
-            left = servers.ctl("scan", "a", "--end", "d")
-            self.assertEqual(left, (0, "committed/1\tyes\ncommitted/2\tyes\n"))
+                self.assertEqual(servers.ctl.must("get", key), "new\n")
+            left = servers.ctl.must("scan", "a", "--end", "d")
+            self.assertEqual(left, "committed/1\tyes\ncommitted/2\tyes\n")
             self.check_that_no_locks_remain(servers)
 
     def check_that_no_locks_remain(self, servers):
-        servers.wait_for(lambda: servers.ctl("locks") == (0, "no locks\n"))
+        servers.ctl.until("no locks remain", lambda: servers.ctl.insist("locks") == "no locks\n")
 
     def test_a_backup_is_restored_with_its_increment(self):
         with Servers(PROGRAMS, self.root) as servers:
             servers.start_stage(4, "--cluster.new", "true")
             servers.wait_for_highest_level()
-            self.assertEqual(servers.ctl("restore", "stage4/tuesday")[0], 0)
+            servers.ctl.must("restore", "stage4/tuesday")
             self.compare(servers, self.answers(4, "restored"))
             self.check_lease(servers)
 
     def check_lease(self, servers):
-        left = json.loads(servers.ctl("--json", "ttl", "lease")[1])["ttl_seconds"]
+        left = json.loads(servers.ctl.must("--json", "ttl", "lease"))["ttl_seconds"]
         self.assertGreater(left, 365 * 86_400)
 
 
@@ -212,21 +212,21 @@ class LevelFourDataTest(LevelThreeDataTest):
         self.assertEqual(list(filter(commits.get, ASYNC_KEYS)), ["complete", "half-committed"])
         for name, commit in commits.items():
             for key in ASYNC_KEYS[name]:
-                self.assertEqual(servers.ctl("get", key), (0, "new\n" if commit else "old\n"), key)
+                self.assertEqual(servers.ctl.must("get", key), "new\n" if commit else "old\n", key)
                 for at, value in ((commit - 1, "old\n"), (commit, "new\n")) if commit else ():
-                    self.assertEqual(servers.ctl("get", key, "--at", str(at)), (0, value), key)
+                    self.assertEqual(servers.ctl.must("get", key, "--at", str(at)), value, key)
 
     def test_a_writer_of_the_secondary_ends_an_async_commit(self):
         commits = self.answers(4, "async")
         with Servers(PROGRAMS, self.root / "stage4") as servers:
             servers.start_stage(4)
-            locks = servers.ctl("locks")[1]
+            locks = servers.ctl.must("locks")
             for name, (primary, secondary) in ASYNC_KEYS.items():
                 self.assertIn(name, locks)
-                self.assertEqual(servers.ctl("put", secondary, "newer")[0], 0)
+                servers.ctl.must("put", secondary, "newer")
                 value = "new\n" if commits[name] else "old\n"
-                self.assertEqual(servers.ctl("get", primary), (0, value), name)
-                self.assertEqual(servers.ctl("get", secondary), (0, "newer\n"), name)
+                self.assertEqual(servers.ctl.must("get", primary), value, name)
+                self.assertEqual(servers.ctl.must("get", secondary), "newer\n", name)
 
     def test_a_dump_keeps_a_first_record_that_looks_like_titles(self):
         dump = (self.root / "stage4/dump.tsv").read_text()
@@ -234,9 +234,9 @@ class LevelFourDataTest(LevelThreeDataTest):
         with Servers(PROGRAMS, self.root) as servers:
             servers.start_stage(4, "--cluster.new", "true")
             for file in ("stage4/dump.tsv", "-"):  # Only the file has a sum.
-                self.assertEqual(servers.ctl("load", file, typed=dump)[0], 0)
-                self.assertEqual(servers.ctl("dump"), (0, dump))
-                self.assertEqual(servers.ctl("delete", "key")[0], 0)
+                servers.ctl.must("load", file, typed=dump)
+                self.assertEqual(servers.ctl.must("dump"), dump)
+                servers.ctl.must("delete", "key")
 
 
 @only_in_long_checks
@@ -261,7 +261,8 @@ class Version12LevelFourDataTest(LevelFourDataTest):
             self.skipTest(str(reason))
         with Servers(PROGRAMS, self.root / "stage4") as servers:
             servers.start_stage(4)
-            command = [python, Path(__file__).with_name(f"{self.release}.py"), servers.scheduler]
+            program = Path(__file__).with_name(f"{self.release}.py")
+            command = [python, program, servers.scheduler.address]
             done = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False)
             self.assertEqual((done.returncode, done.stdout), (0, "all checks hold\n"), done.stderr)
             self.check_async_commits(servers)
@@ -319,24 +320,22 @@ class CommandLinesTest(ScratchTest):
         for words in (["put", "a", "1"], ["get", "a"]):
             with Servers(PROGRAMS, self.root) as servers:
                 flags = ["-path=data", "-addr", store, f"-scheduler={scheduler}", "-loglevel=warn"]
-                servers.start("stage4-server", *flags)
+                servers.store.flags = flags
+                servers.store.spawn(cwd=self.root)
                 servers.wait_for_log("waits for the scheduler")
                 flags = ["-data-dir=pd", f"--client-urls=http://{scheduler}", "-L", "fatal"]
-                servers.start("tinyscheduler-server", *flags)
-                servers.wait_until("--address", store, *words)
+                servers.scheduler.flags = flags
+                servers.scheduler.spawn(cwd=self.root)
+                servers.ctl.insist("--address", store, *words)
 
     def test_three_stores_elect_a_leader_despite_a_proxy(self):
-        first = free_ports(3)
-        places = {number: f"127.0.0.1:{first + number - 1}" for number in (1, 2, 3)}
-        stores = ",".join(f"{number}={place}" for number, place in places.items())
         with Servers(PROGRAMS, self.root) as servers:
-            for number, place in places.items():
-                own = [f"--data={number}", f"--listen={place}", f"--cluster.store-id={number}"]
-                shared = ["--status-listen=127.0.0.1:0", f"--cluster.stores={stores}"]
-                shared += ["--cluster.new=true", "--cluster.id=7"]
-                servers.start("stage2-server", *own, *shared)
-            servers.wait_until("--address", places[1], "put", "a", "1")
-            servers.wait_until("--address", places[2], "get", "a")
+            stores = servers.add_members("store", "stage2-server", 3)
+            for store in stores:
+                store.flags[store.flags.index(store.status)] = "127.0.0.1:0"
+                store.spawn()
+            servers.ctl.insist("--address", stores[0].address, "put", "a", "1")
+            servers.ctl.insist("--address", stores[1].address, "get", "a")
 
     def test_all_programs_print_the_version(self):
         number = cli.version(here()).split()[0]
