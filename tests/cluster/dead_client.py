@@ -18,6 +18,32 @@ def field(number, value):
     return varint(number << 3 | 2) + varint(len(value)) + value
 
 
+def framed(message):
+    """Returns the body of a request of gRPC."""
+    return b"\0" + len(message).to_bytes(4, "big") + message
+
+
+def curl_command(address, method, body="-"):
+    """Returns the command that calls a method of gRPC. `body` is a file, or the standard input."""
+    words = ["curl", "-sS", "--noproxy", "*", "--http2-prior-knowledge"]
+    words += ["-H", "content-type: application/grpc", "-H", "te: trailers"]
+    return [*words, "--data-binary", f"@{body}", f"http://{address}/{method}"]
+
+
+def ask(address, method, message):
+    """Makes a call of gRPC, and returns the encoded response."""
+    command = curl_command(address, method)
+    answer = subprocess.run(command, input=framed(message), capture_output=True, check=True).stdout
+    assert answer, f"{method} has failed"
+    return answer[5:]
+
+
+def destroy_range(address, start, end):
+    """Deletes a range with its history, for which tinykv-ctl has no command."""
+    answer = ask(address, "tikvpb.Tikv/UnsafeDestroyRange", field(2, start) + field(3, end))
+    assert answer == b"", answer
+
+
 class DeadClient:
     """A transaction on one store. The first key is the primary. It needs curl.
 
@@ -47,7 +73,7 @@ class DeadClient:
         message += field(4, self.start) + field(5, ttl_ms) + field(102, 1)
         if key == self.keys[0]:
             message += b"".join(field(103, secondary) for secondary in self.keys[1:])
-        answer = self.ask("KvPrewrite", self.context(key) + message)
+        answer = ask(self.address, "tinykvpb.TinyKv/KvPrewrite", self.context(key) + message)
         lowest = sum((byte & 127) << (7 * i) for i, byte in enumerate(answer[2:]))
         assert answer == field(101, lowest), answer
         return lowest
@@ -56,17 +82,7 @@ class DeadClient:
         message = field(2, self.start) + field(3, self.keys[0]) + field(4, timestamp)
         self.call("KvCommit", self.context(self.keys[0]) + message)
 
-    def call(self, name, message, service="tinykvpb.TinyKv"):
+    def call(self, name, message):
         """Makes a call of gRPC, whose response must be empty."""
-        answer = self.ask(name, message, service)
+        answer = ask(self.address, f"tinykvpb.TinyKv/{name}", message)
         assert answer == b"", answer
-
-    def ask(self, name, message, service="tinykvpb.TinyKv"):
-        """Makes a call of gRPC, and returns the encoded response."""
-        words = ["curl", "-sS", "--noproxy", "*", "--http2-prior-knowledge", "--data-binary", "@-"]
-        words += ["-H", "content-type: application/grpc", "-H", "te: trailers"]
-        words.append(f"http://{self.address}/{service}/{name}")
-        frame = b"\0" + len(message).to_bytes(4, "big") + message
-        answer = subprocess.run(words, input=frame, capture_output=True, check=True).stdout
-        assert answer, f"{name} has failed"
-        return answer[5:]

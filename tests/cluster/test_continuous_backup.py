@@ -3,7 +3,7 @@
 import re
 import shutil
 
-from .dead_client import DeadClient, field
+from .dead_client import destroy_range
 from .test_undo import UndoTest
 
 FOLLOW = ("backup", "--follow", "--to", "backup", "--interval=300ms")
@@ -20,10 +20,6 @@ class BadDayTest(UndoTest):
         self.wait_until(lambda: self.fulls()[-1] > now)
         newer = self.fulls()[-1]
         self.wait_until(lambda: newer not in self.fulls())
-
-    def delete_range(self, start: bytes, end: bytes) -> None:
-        client = DeadClient(self.stores[0].address, 0, [])
-        client.call("UnsafeDestroyRange", field(2, start) + field(3, end), service="tikvpb.Tikv")
 
     def test_an_empty_cluster_with_the_same_id_does_not_erase_the_backup(self) -> None:
         self.begin(stores=1, flags=("--cluster.id", 7))
@@ -111,13 +107,13 @@ class BadDayTest(UndoTest):
         backup = self.start_backup()
         for number in range(3):
             self.commit(f"put tmp/{number} 1")
-            self.delete_range(b"tmp/", b"tmp0")
+            destroy_range(self.addresses(), b"tmp/", b"tmp0")
         self.wait_for_backup()
         self.assertNotIn("cannot", self.stop(backup))
         moment = self.commit("put a 2", "put user/00040 new")
-        self.delete_range(b"user/00030", b"user/00070")
+        destroy_range(self.addresses(), b"user/00030", b"user/00070")
         self.commit("put user/00060 later")
-        self.delete_range(b"tmp/", b"tmp0")
+        destroy_range(self.addresses(), b"tmp/", b"tmp0")
         self.start_backup()
         self.assertEqual((len(self.spans()), len(self.fulls())), (1, 1))
         self.assertIn('except the keys from "user/00030"', self.must("verify-backup", "backup"))

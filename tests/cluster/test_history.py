@@ -9,7 +9,7 @@ import threading
 import time
 
 from .cluster import SECONDS_MAX, ClusterTest
-from .dead_client import field
+from .dead_client import curl_command, field, framed
 from .test_backup import random_pairs
 
 DELETED = "was deleted with its history"
@@ -171,12 +171,8 @@ class HistoryCase(ClusterTest):
     def call_tikv(self, store, name, message):
         """Starts a call of TiKV's protocol."""
         body = self.root / f"{store.data.name}.request"
-        body.write_bytes(b"\0" + len(message).to_bytes(4, "big") + message)
-        grpc = ["--http2-prior-knowledge", "-Hcontent-type: application/grpc", "-Hte: trailers"]
-        url = f"http://{store.address}/tikvpb.Tikv/{name}"
-        return self.start(
-            ["curl", "-sS", "--noproxy", "*", *grpc, "--data-binary", f"@{body}", url]
-        )
+        body.write_bytes(framed(message))
+        return self.start(curl_command(store.address, f"tikvpb.Tikv/{name}", body))
 
     def destroy(self, start, end=b""):
         """Starts to delete a range as client-go does, with a call to each store."""

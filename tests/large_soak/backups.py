@@ -9,6 +9,7 @@ from pathlib import Path
 from tinykv.console import Failure
 from tinykv.soak.cluster import wait_until
 
+from ..cluster.dead_client import curl_command, field, framed
 from .clients import Clients, bounds_of
 from .commands import PATIENT, CommandFailed
 from .model import Batch, Method, Scan
@@ -140,14 +141,12 @@ class Backups:
         clients, cluster = self._clients, self._clients.cluster
         steps = [clients.model.begin(batch, Method.DESTROY, deletes=True) for batch in batches]
         start, end = bounds_of(batches[0])[0], bounds_of(batches[-1])[1]
-        message = b"\x12%c%s\x1a%c%s" % (len(start), start, len(end), end)
-        frame = b"\0" + len(message).to_bytes(4, "big") + message
+        frame = framed(field(2, start) + field(3, end))
 
         def attempt() -> None:
-            command = ["curl", "-sS", "--noproxy", "*", "--http2-prior-knowledge"]
-            command += ["--max-time", str(DESTROY_SECONDS_MAX), "--data-binary", "@-"]
-            command += ["-H", "content-type: application/grpc", "-H", "te: trailers"]
-            command.append(f"http://{cluster.running_store().address}/tikvpb.Tikv/UnsafeDestroyRange")
+            store = cluster.running_store()
+            command = curl_command(store.address, "tikvpb.Tikv/UnsafeDestroyRange")
+            command += ["--max-time", str(DESTROY_SECONDS_MAX)]
             response = b"".join(clients.commands.lines(command, frame))
             if response != EMPTY_RESPONSE:
                 raise CommandFailed(f"UnsafeDestroyRange has answered {response!r}", "")

@@ -16,7 +16,7 @@ import tarfile
 import tempfile
 from pathlib import Path
 
-from tests.cluster.dead_client import DeadClient, field
+from tests.cluster.dead_client import DeadClient, destroy_range
 from tests.harness import WAIT_SECONDS_MAX
 from teaching.grade_class.tests.test_command import HALF, RELEASE, RIGHT
 from teaching.handout.tree import ENGINE_OF_STAGES, GIVEN, TRACK
@@ -191,8 +191,7 @@ def write_default_cluster(servers: Servers) -> Commands:
     write(servers, 4)
     run(servers, ["put", "key", "value"], ["dump", "dump.tsv"], ["compact"])
     write_raw_keys_and_backups(servers)
-    keys = field(2, b"key/020") + field(3, b"key/030")
-    DeadClient(servers.store.address, 0, []).call("UnsafeDestroyRange", keys, service="tikvpb.Tikv")
+    destroy_range(servers.store.address, b"key/020", b"key/030")
     leave_locks(servers)
     run(servers, ["region", "split", "1", "key/100"])
     leave_async_locks(servers)
