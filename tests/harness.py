@@ -326,6 +326,11 @@ class Cluster:
         """Returns the id of the store that leads the first region, or 0 unless all agree."""
         return leader.agreed([store.report() for store in self.stores])
 
+    def leader_of(self, key: str) -> Server:
+        """Returns the store that leads the region of a key, as soon as there is one."""
+        address = leader_address(self.ctl.region_of(key))
+        return next(store for store in self.stores if store.address == address)
+
     def wait_until_settled(self) -> None:
         """Returns when a new cluster has all its copies and features."""
         self.ctl.until("doctor finds nothing", lambda: not self.ctl.objects("doctor"))

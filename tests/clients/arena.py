@@ -8,7 +8,7 @@ from pathlib import Path
 
 from tinykv.cluster import group, plans, scheduled, security
 
-from ..harness import CTL, NODES, Cluster, leader_address
+from ..harness import CTL, NODES, Cluster
 from .driver import Driver
 
 # The first stage that serves each mode.
@@ -80,11 +80,6 @@ class Arena(Cluster):
         """Returns when a region begins at `key`."""
         self.ctl.split(key)
         self.wait_until_healthy()
-
-    def kill_leader(self, key: str) -> None:
-        """Kills the store that leads the region of `key`, with SIGKILL."""
-        address = leader_address(self.ctl.region_of(key))
-        next(store for store in self.stores if store.address == address).kill()
 
     def restart(self) -> None:
         """Starts the stores that were killed, and returns when the cluster is healthy."""

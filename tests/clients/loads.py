@@ -200,7 +200,7 @@ def run_with_faults(arena: Arena, loads: Sequence[Load], key: str = MIDDLE) -> s
         wait_for_progress(arena, workers, "before the faults")
         arena.split(key)
         wait_for_progress(arena, workers, "after the split")
-        arena.kill_leader(key)
+        arena.leader_of(key).kill()
         wait_for_progress(arena, workers, "while the killed store is down")
         arena.restart()
         wait_for_progress(arena, workers, "after the restart")
@@ -226,11 +226,10 @@ def wait_for_progress(arena: Arena, workers: Sequence[Worker], when: str) -> Non
         is_wrong = any(worker.failure for worker in workers)
         return is_wrong or all(worker.steps >= goal for worker, goal in goals.items())
 
-    try:
-        wait_for(f"all clients make progress {when}", has_ended)
-    except Failure as failure:
-        errors = [f"last error of a client: {worker.last_error}" for worker in workers]
-        raise Failure(str(failure), "\n".join([failure.details, *errors])) from None
+    def last_errors() -> str:
+        return "\n".join(f"last error of a client: {worker.last_error}" for worker in workers)
+
+    wait_for(f"all clients make progress {when}", has_ended, last_errors)
     for worker in workers:
         worker.steps_max = math.inf
         if worker.failure:

@@ -159,8 +159,7 @@ class BackupTest(BackupSteps):
         for store in self.stores:
             store.fault("sync", 0)
         self.assert_refused("with --resume", "restore", "tuesday")
-        leader = self.ctl.region_of("zzz")["leader"]
-        next(store for store in self.stores if store.id() == leader).kill()
+        self.cluster.leader_of("zzz").kill()
         self.run_manual("Restoring", block=1)
         self.assertTrue(self.must("dump") == before)
 

@@ -51,22 +51,16 @@ class DeadlineTest(ClusterTest):
             self.assertTrue(any("committed" in line for line in session.stdout))
         return time.monotonic() - began
 
-    def leader(self):
-        by_id = {store.id(): store for store in self.stores}
-        while (leader := self.regions()[0]["leader"]) not in by_id:
-            self.insist("put", "a", "1")
-        return by_id[leader]
-
     def test_a_long_deadline_does_not_delay_a_failover(self):
         self.begin()
         session = self.open_ctl("--deadline", "1h", "txn")
-        leader = self.leader()
+        leader = self.cluster.leader_of("a")
         self.commit(session, times=30)  # The requests now share a stream.
         leader.fault("sync", 3_600_000)  # It still answers pings.
         self.commit(session)
         leader.fault("sync", 0)
         self.insist("put", "a", "1")
-        self.pause(self.leader())
+        self.pause(self.cluster.leader_of("a"))
         self.assertLess(self.commit(session), FAILOVER_SECONDS_MAX)
 
     def test_a_client_follows_its_only_store_to_another_port(self):

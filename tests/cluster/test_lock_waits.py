@@ -50,8 +50,7 @@ class LockWaitsTest(ClusterTest):
 
     def test_an_orderly_stop_keeps_a_lock_that_is_only_in_memory(self) -> None:
         self.begin()
-        leader_id = self.regions()[0]["leader"]
-        leader = next(store for store in self.stores if store.id() == leader_id)
+        leader = self.cluster.leader_of("a")
         first, second = Session(self), Session(self)
         self.assertEqual(first.ask("get-for-update a"), "1")
         # Heartbeats would store the lock of a primary key.
