@@ -99,9 +99,10 @@ class Server(harness.Server):
     def log(self):
         return self.log_file.read_text()
 
-    def page(self, path):
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with opener.open(f"http://{self.status}{path}", timeout=SECONDS_MAX) as answer:
+    def page(self, path, tls=None):
+        handlers = urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=tls)
+        url = f"{'https' if tls else 'http'}://{self.status}{path}"
+        with urllib.request.build_opener(*handlers).open(url, timeout=SECONDS_MAX) as answer:
             return answer.read().decode()
 
     def json(self, path):
@@ -152,6 +153,10 @@ class ClusterTest(ScratchTest):
         store = self.cluster.add_store(*flags, stage=stage)
         store.start()
         return store
+
+    def lose_cluster(self):
+        for server in (*self.stores, self.scheduler):
+            server.lose()
 
     def join_scheduler(self, announced=None):
         """Starts and adds a member of the scheduler. It may announce a wrong address."""
@@ -233,6 +238,5 @@ class ClusterTest(ScratchTest):
                 self.scheduler.flags = [*words[1:-1], "--status-listen", self.scheduler.status]
                 self.scheduler.start()
             else:
-                output += self.ctl(*words[1:], typed="yes\n").stdout
-                self.assertEqual(self.last.returncode, 0, self.last)
+                output += self.must(*words[1:], typed="yes\n")
         return output

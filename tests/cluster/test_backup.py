@@ -27,8 +27,7 @@ def random_pairs(count, value_bytes):
 class BackupSteps(ClusterTest):
     def replace_cluster(self, stores, *flags, stage=4):
         """Loses the whole cluster, and starts an empty one."""
-        for server in [*self.stores, self.scheduler]:
-            server.lose()
+        self.lose_cluster()
         self.scheduler.start()
         self.stores.clear()
         for _ in range(stores):

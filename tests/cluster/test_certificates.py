@@ -8,10 +8,9 @@ import shutil
 import ssl
 import subprocess
 import urllib.error
-import urllib.request
 from unittest import mock
 
-from .cluster import ROOT, SECONDS_MAX, ClusterTest
+from .cluster import ROOT, ClusterTest
 
 DAY = 86_400
 LATER = """
@@ -96,13 +95,7 @@ class CertificateTest(ClusterTest):
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT
         if user:
             context.load_cert_chain(self.root / f"{user}.crt", self.root / f"{user}.key")
-        handlers = urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context)
-        url = f"https://{(server or self.store).status}{path}"
-        with urllib.request.build_opener(*handlers).open(url, timeout=SECONDS_MAX) as answer:
-            return answer.read().decode()
-
-    def doctor_says(self, text):
-        return text in self.ctl("doctor").stdout
+        return (server or self.store).page(path, context)
 
     def test_a_failure_of_tls_is_explained(self):
         self.start()
@@ -126,9 +119,7 @@ class CertificateTest(ClusterTest):
     def test_servers_warn_weeks_ahead_until_both_are_renewed(self):
         self.start(ca_ends=25 * DAY, ends=20 * DAY)
         for name in ("a certificate", "a CA certificate"):
-            self.wait_until(
-                lambda name=name: self.doctor_says(f"scheduler 1 has {name} that expires")
-            )
+            self.wait_for_text(f"scheduler 1 has {name} that expires", "doctor")
             self.assertRegex(self.last.stdout, rf"note: +store \d+ has {name} that expires on 2")
             self.assertIn(f"has {name} that expires", self.store.log())
         metric = re.search(
@@ -152,7 +143,7 @@ class CertificateTest(ClusterTest):
         self.trust("next-ca")
         self.wait_until(lambda: has_renewed(3))
         self.restart_scheduler_and_put()
-        self.assertFalse(self.doctor_says("certificate"), self.last.stdout)
+        self.assertNotIn("certificate", self.ctl("doctor").stdout)
 
     def restart_scheduler_and_put(self):
         """Makes the store open new connections."""
@@ -184,9 +175,7 @@ class CertificateTest(ClusterTest):
         compiler = ["c++", "-w", "-shared", "-fPIC", "-xc++", "-", "-o", self.root / "later.so"]
         subprocess.run(compiler, input=LATER, text=True, check=True)
         with mock.patch.dict(os.environ, LD_PRELOAD=str(self.root / "later.so")):
-            self.wait_until(
-                lambda: "verify failed" in self.ctl("--deadline", "2s", "get", "a").stderr
-            )
+            self.wait_for_text("verify failed", "--deadline", "2s", "get", "a")
         lines = self.last.stderr.splitlines()
         self.assertRegex(
             lines[0], 'tinykv-ctl: the certificate of the server "store" has expired on'

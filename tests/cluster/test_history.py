@@ -316,8 +316,7 @@ class BreaksTest(HistoryCase):
         self.restore_into_standalone_servers(known)
 
     def restore_into_a_new_cluster(self, known):
-        for server in (*self.stores, self.scheduler):
-            server.lose()
+        self.lose_cluster()
         self.restart(self.scheduler, *self.stores)
         empty = self.timestamp()
         self.insist("gc", "hold", "report", "--at", empty, "--ttl", "1h")

@@ -159,15 +159,12 @@ class HandoverTest(ClusterTest):
 
     def test_the_leading_scheduler_hands_over(self):
         self.begin(stores=1, schedulers=3, flags=self.PATIENT)
-        leads = []
 
-        def has_leader():
-            pages = [one.json("/status") for one in self.schedulers]
-            leads[:] = [page["scheduler"]["leads"] for page in pages]
-            return leads.count(True) == 1
+        def only_leader():
+            leading = [one for one in self.schedulers if one.json("/status")["scheduler"]["leads"]]
+            return leading[0] if len(leading) == 1 else None
 
-        self.wait_until(has_leader)
-        leader = self.schedulers[leads.index(True)]
+        leader = self.ctl.until("one scheduler leads", only_leader)
         self.assertEqual(stop(leader), 0)
         self.assertIn("handed over leaderships regions=1 without_successor=0", leader.log())
         self.insist("put", "a", "2")

@@ -26,10 +26,6 @@ class RawKeysTest(ClusterTest):
         dump = ["dump", "--without", "raw-keys,ttl"]
         return [self.must(*dump), *(self.must(*dump, "--cf", family) for family in FAMILIES)]
 
-    def lose_cluster(self):
-        for server in (self.scheduler, *self.stores):
-            server.lose()
-
     def check_expiry(self):
         self.must("raw", "put", "brief", "1", "--ttl", "500ms", "--cf", "lock")
         self.wait_until(lambda: "brief" not in self.must("raw", "scan", "--records", "--limit", 0))

@@ -196,8 +196,7 @@ class ContinuousTest(UndoTest):
         shutil.copytree(self.root / "backup", self.root / "copy", ignore=unfinished)
 
         # The new cluster has the id and the addresses of the lost one. The backup is still running.
-        for server in (*self.stores, self.scheduler):
-            server.lose()
+        self.lose_cluster()
         for moment, data in moments.items():
             self.assertEqual(self.data("--backup", "copy", "--at", moment), data)
         for server in (self.scheduler, *self.stores):

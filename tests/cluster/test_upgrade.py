@@ -23,9 +23,6 @@ class UpgradeTest(ClusterTest):
         servers = [*self.schedulers, *self.stores]
         return {(one.data / "IDENTITY").read_text().splitlines()[1] for one in servers}
 
-    def wait_for_note(self, text):
-        self.wait_until(lambda: text in self.ctl("doctor").stdout)
-
     def wait_for_highest_level(self):
         self.wait_until(lambda: "format level" not in self.insist("doctor"))
 
@@ -46,14 +43,14 @@ class UpgradeTest(ClusterTest):
 
     def test_the_level_waits_for_the_setting_and_for_all_servers(self):
         self.begin(flags=["--scheduler.format-level-max", "1"])
-        self.wait_for_note("level is 1 of 4, and waits for the setting scheduler.format_level_max")
-        self.assertEqual(self.last.returncode, 0)
+        note = "level is 1 of 4, and waits for the setting scheduler.format_level_max"
+        self.assertEqual(self.wait_for_text(note, "doctor").returncode, 0)
         silent = self.stores[2].id()
         self.stores[2].kill()
         self.scheduler.kill()
         self.scheduler.flags[self.scheduler.flags.index("--scheduler.format-level-max") + 1] = "4"
         self.scheduler.start()
-        self.wait_for_note(f"waits for store {silent}\n")
+        self.wait_for_text(f"waits for store {silent}\n", "doctor")
         self.assertEqual(self.formats(), {"format 1"})
         self.assertNotIn("a learner votes now", "".join(one.log() for one in self.stores))
 
@@ -108,8 +105,7 @@ class UpgradeTest(ClusterTest):
         for i in itertools.takewhile(lambda _: not is_over.is_set(), itertools.count()):
             pairs = [(f"{i % 10}-{name}-{i}-{j}", str(j)) for j in range(20)]
             puts = "".join(f"put {key} {value}\n" for key, value in pairs)
-            done = ctl("--deadline=1m", "txn", typed=f"begin\n{puts}commit\n")
-            self.assertEqual(done.returncode, 0, done)
+            ctl.must("--deadline=1m", "txn", typed=f"begin\n{puts}commit\n")
             lines += [f"{key}\t{value}" for key, value in pairs]
         return lines
 
