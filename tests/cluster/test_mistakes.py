@@ -157,16 +157,6 @@ class MistakeTest(ClusterTest):
         self.follow("Replacing a scheduler", SCHEDULER=self.scheduler.address, MEMBER=2)
         self.insist("doctor")
 
-    def test_an_old_member_of_the_scheduler_is_reported(self):
-        # A new leader would bring the member up to date.
-        self.begin(schedulers=3, flags=["--raft.election-ticks", "50"])
-        leads = [one.json("/status")["scheduler"]["leads"] for one in self.schedulers]
-        follower = leads.index(False)
-        self.schedulers[follower].copy()
-        self.wait_for_check_ins()
-        self.schedulers[follower].start_from_copy()
-        self.wait_for_doctor(f"member {follower + 1} of the scheduler lags behind")
-
     def test_a_record_past_a_limit_stops_a_load_before_any_write(self):
         self.begin(stores=1)
         for record in ("k" * 5000 + "\tv", "k\t" + "v" * (9 << 20)):

@@ -133,6 +133,7 @@ class SupervisorTest(ClusterTest):
         follower.copy()
         self.wait_for_check_ins()
         follower.start_from_copy()
+        self.wait_for_doctor(f"member {leads.index(False) + 1} of the scheduler lags behind")
         self.wait_for_doctor("from an old copy, move its directory aside, and start it again")
         follower.lose()
         follower.start()
