@@ -71,10 +71,32 @@ void Leadership::End() {
 }
 
 asio::awaitable<absl::Status> Leadership::Save(WriteSet writes) {
-  if (is_over_) co_return Unavailable("this scheduler is not the leader any more");
+  for (Modify& modify : writes.mutable_modifies()) {
+    const std::string key = modify.key;
+    unsaved_.insert_or_assign(key, std::move(modify));
+  }
+  // A write that runs already lacks these records.
+  const uint64_t needed = writes_done_ + (waiters_.expired() ? 1 : 2);
+  while (writes_done_ < needed) {
+    if (is_over_) co_return Unavailable("this scheduler is not the leader any more");
+    if (waiters_.expired()) co_return co_await WriteUnsaved();
+    co_await AwaitCallback<bool>([this](auto go) { waiters_.lock()->push_back(std::move(go)); });
+  }
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> Leadership::WriteUnsaved() {
+  const auto waiters = std::make_shared<Waiters>();
+  waiters_ = waiters;
+  WriteSet writes;
+  for (auto& [key, modify] : unsaved_) writes.mutable_modifies().push_back(std::move(modify));
+  unsaved_.clear();
   const kvrpcpb::Context context = ContextOf(term_);
   absl::Status status = co_await environment_.storage.Write(context, std::move(writes));
+  if (status.ok()) ++writes_done_;
   if (!status.ok()) End();
+  waiters_.reset();
+  for (auto& go : *waiters) go(true);
   co_return status;
 }
 

@@ -16,10 +16,14 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
+#include <string>
+#include <vector>
 
 #include <asio/awaitable.hpp>
 
+#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/base/monitor.h"
@@ -62,6 +66,8 @@ class Leadership {
   void End();
 
   // Saves records. After an error, the outcome is unknown, and the leadership is over.
+  // A storage may apply concurrent writes in any order, so only one runs at a time. The records of
+  // the calls that come meanwhile share the next one.
   asio::awaitable<absl::Status> Save(WriteSet writes);
 
   // Checks that this member still leads, and reserves more timestamps and ids if few are left. Also
@@ -91,9 +97,12 @@ class Leadership {
   Monitor& monitor() const { return environment_.monitor; }
 
  private:
+  using Waiters = std::vector<absl::AnyInvocable<void(bool)>>;
+
   Leadership(const Environment& environment, const SchedulerOptions& options, raft::Term term,
              Records records);
 
+  asio::awaitable<absl::Status> WriteUnsaved();
   absl::Status CheckRecords(bool for_ids);
   asio::awaitable<absl::Status> ReserveIds();
   asio::awaitable<absl::Status> ReserveTimestamps();
@@ -104,6 +113,9 @@ class Leadership {
   const raft::Term term_;
   const Duration began_;
   bool is_over_ = false;
+  std::map<std::string, Modify> unsaved_;  // by key; all records are in one column family
+  uint64_t writes_done_ = 0;
+  std::weak_ptr<Waiters> waiters_;  // The running write owns them, because they own this object.
   Records records_;
   uint64_t id_bound_ = records_.id_bound;
   int64_t timestamp_bound_ms_ = records_.timestamp_bound_ms;

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <future>
 #include <memory>
 #include <utility>
@@ -38,6 +39,7 @@ class BusyStorage final : public Storage {
 
   void Hold() { is_busy_ = true; }
   void Release() { End(/*succeeds=*/true); }
+  void Reverse() { std::ranges::reverse(waiting_); }
   // Lets all writes that wait fail.
   void Lose() { End(/*succeeds=*/false); }
 
@@ -142,6 +144,21 @@ TEST_F(LeadershipTest, LoadsWhatTheLastLeaderWasStillWriting) {
   const auto leadership = next.get();
   ASSERT_TRUE(leadership.ok()) << leadership.status();
   EXPECT_EQ((*leadership)->records().safe_point, 70u);
+}
+
+TEST_F(LeadershipTest, SavesTheNewestRecordsEvenIfTheStorageReordersWrites) {
+  std::vector<schedulerpb::UpdateGCSafePointRequest> updates(3);
+  std::vector<std::future<absl::StatusOr<schedulerpb::UpdateGCSafePointResponse>>> answers;
+  storage_.Hold();
+  for (auto& update : updates) {
+    update.set_safe_point(70 + answers.size());
+    answers.push_back(Start(UpdateGCSafePoint(*leadership_, update)));
+  }
+  storage_.Reverse();
+  storage_.Release();
+  for (auto& answer : answers) EXPECT_TRUE(answer.get().ok());
+  leadership_->End();
+  EXPECT_EQ(Begin().get().value()->records().safe_point, 72u);
 }
 
 TEST_F(LeadershipTest, AcceptsASafePointUpToTheLastTimestamp) {
