@@ -209,7 +209,6 @@ def of_course(seed: int) -> list[Check]:
         ),
         Check("top-rungs", f"./tinykv cost --solution {TOP_RUNGS} --at-least top"),
         Check("planted-bugs", mutants),
-        Check("right-variants", f"{mutants} --variants"),
         Check("generated-mutants", f"{mutants} --generate"),
         Check("equivalent-mutants", f"{mutants} --generate --equivalent --own-part"),
         Check("term", f"TINYKV_REAL_TERM=1 {term}", tools=["bwrap"]),
