@@ -43,6 +43,8 @@ class PackageTest(unittest.TestCase):
         if not DEV.exists():
             self.skipTest("needs ./tinykv build")
         command = [python, "-m", "pytest", "-q", "-rs", "-p", "no:cacheprovider", *words]
+        # This ends a test that hangs, and shows where. A slow machine would exceed a common limit.
+        command += ["-o", "faulthandler_timeout=600", "-o", "faulthandler_exit_on_timeout=true"]
         done = subprocess.run(
             command,
             cwd=Path(__file__).parent,
@@ -50,7 +52,6 @@ class PackageTest(unittest.TestCase):
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
             text=True,
-            timeout=900,
         )
         self.assertEqual(done.returncode, 0, done.stdout[-20_000:])
         if skipped := re.findall(r"^SKIPPED .*", done.stdout, re.MULTILINE):
