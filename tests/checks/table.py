@@ -89,7 +89,7 @@ def groups(seed: int) -> dict[str, list[Check]]:
     long = [*of_code(seed), *of_course(seed), *of_database(seed), *of_manual()]
     # A check that hangs must end before CI gives up, so that the table names it.
     # One in the background may first get no processor for a long time.
-    ci = [replace(one, minutes_max=70 if one.lane is Lane.BACKGROUND else 50) for one in of_ci()]
+    ci = [replace(one, minutes_max=80 if one.lane is Lane.BACKGROUND else 50) for one in of_ci()]
     return {"ci": ci, "long": long}
 
 
@@ -146,14 +146,13 @@ def tests(*, is_strict: bool) -> list[Check]:
 
 def of_ci() -> list[Check]:
     """Returns the checks that each change must pass."""
-    in_background = [
+    last = [
         Check("lint", "./tinykv lint --new", tools=FOR_LINT),
         Check("book", "./tinykv book", tools=["npm"]),
         Check("small-asan", "./tinykv test --preset asan --label small"),
         Check("small-fuzzer", "./tinykv fuzz log --runs 2000", packages=packages.FUZZ),
     ]
-    later = [replace(one, lane=Lane.BACKGROUND, after=["servers"]) for one in in_background]
-    return [*tests(is_strict=True), *later]
+    return [*tests(is_strict=True), *(replace(one, after=["build"]) for one in last)]
 
 
 def in_python(name: str, variables: str = "", tools: Sequence[str] = ()) -> Check:
