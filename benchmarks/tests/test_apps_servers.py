@@ -3,7 +3,6 @@
 import contextlib
 import io
 import json
-import shutil
 import unittest
 from unittest import mock
 
@@ -120,8 +119,6 @@ class CheckTest(ServersTest):
 
 class PeersTest(ServersTest):
     def run_peer(self, name):
-        if shutil.which(name) is None:
-            self.skipTest(f"PATH has no {name}")
         try:
             program = peers.find(name)
         except Failure as failure:
