@@ -104,6 +104,17 @@ class Episodes {
     std::string sentence;
   };
 
+  // An applier hangs in its first task, which may be the installation of a snapshot. A store looks
+  // at its replicas once per second, so it does not know the order of tasks that are closer.
+  void NoteWorkOfStalledApplier(const raftstore::Peer& peer) {
+    const raft::RaftLog& log = peer.core().log();
+    if (peer.applied().index >= log.committed()) return;
+    std::optional<Duration>& since = sickness_.blocks_applier_since;
+    if (!since) since = cluster_.Now();
+    if (peer.applied().index < log.last_included().index && cluster_.Now() - *since < seconds(2))
+      sickness_.grace = kGraceOfLongWork;
+  }
+
   // Runs as an event of the world, again and again.
   void Watch() {
     const Duration wait = probes_.Check(sickness_.stops_service, sickness_.grace);
@@ -112,6 +123,7 @@ class Episodes {
       if (!running->is_at_rest()) continue;
       Seen& seen = servers_[&cluster_.HostOf(running->process)] = {.id = running->store->id()};
       for (const auto& [region, peer] : running->store->peers()) {
+        if (running->process.stalled_executor == "apply") NoteWorkOfStalledApplier(*peer);
         const metapb::Peer* leader = raftstore::FindPeer(peer->region(), peer->core().leader());
         if (leader != nullptr) seen.leaders.insert(leader->store_id());
         if (peer->core().role() != raft::Role::kLeader || !running->store->status().ok()) continue;

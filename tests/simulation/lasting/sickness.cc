@@ -175,10 +175,8 @@ Sickness StallActor(Cluster& cluster, Host& victim) {
   process.stalled_executor = *lots[cluster.random().Uniform(lots.size())];
   Sickness result = WithUnknownEffects(cluster, victim);
   result.text = ": " + process.stalled_executor;
-  // A flush or a snapshot that hangs looks like a long one, for which the manual allows 30 s
-  // instead of 5 s.
   if (process.stalled_executor == "engine" || process.stalled_executor == "snapshot")
-    result.grace = std::chrono::seconds(25);
+    result.grace = kGraceOfLongWork;
   result.heal = [&process] { process.stalled_executor.clear(); };
   return result;
 }

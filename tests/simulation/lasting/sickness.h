@@ -2,7 +2,9 @@
 // All functions here are for the operator's thread.
 #pragma once
 
+#include <chrono>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,8 +28,13 @@ struct Sickness {
   bool is_judged_by_effects = false;
   bool hits_clients = false;  // No server can see that.
   Duration grace = {};        // The servers need so much longer to notice it.
+  std::optional<Duration> blocks_applier_since = {};
   std::function<void()> heal = [] {};
 };
+
+// A flush or a snapshot that hangs looks like a long one, for which the manual allows 30 s instead
+// of 5 s.
+inline constexpr std::chrono::seconds kGraceOfLongWork{25};
 
 // Begins a fault of this kind, and draws its details. REQUIRES: all servers run.
 // kLostKind draws from Network::kinds_seen, so the network must have noted them for some seconds.
