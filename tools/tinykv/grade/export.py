@@ -21,6 +21,13 @@ from .result import NextStep, Report, TaskResult
 # Characters that are not allowed in XML, not even escaped.
 NOT_XML = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 
+# The JSON object of a task has these fields of its TaskResult, in this order.
+TASK_FIELDS = (
+    *("task", "part", "verdict", "points", "max_points", "seed", "seeds", "seconds"),
+    *("failed_after", "peak_memory_mb", "sentence", "promise", "program", "shrunk", "events"),
+    *("functions", "note", "remark", "progress", "draws", "trace", "replay"),
+)
+
 STEP_SUMMARY = "GITHUB_STEP_SUMMARY"
 
 # GitHub rejects summaries of more than 1 MiB, so the details of each task are cut to this length.
@@ -55,33 +62,11 @@ def json_of_step(step: NextStep) -> dict[str, object]:
 
 def json_of(task: TaskResult) -> dict[str, object]:
     """Returns the JSON object of one task."""
-    return {
-        "task": task.task,
-        "part": task.part,
-        "verdict": task.verdict,
-        "points": task.points,
-        "max_points": task.max_points,
-        "seed": task.seed,
-        "seeds": task.seeds,
-        "seconds": task.seconds,
-        "failed_after": task.failed_after,
-        "peak_memory_mb": task.peak_memory_mb,
-        "sentence": task.sentence,
-        "promise": task.promise,
-        "program": task.program,
-        "shrunk": task.shrunk,
-        "events": list(task.events),
-        "functions": [
-            {"name": one.name, "file": one.file, "line": one.line, "hole": one.hole}
-            for one in task.functions
-        ],
-        "note": task.note,
-        "remark": task.remark,
-        "progress": task.progress,
-        "draws": task.draws,
-        "trace": task.trace,
-        "replay": task.replay,
-    }
+    functions = [
+        {"name": one.name, "file": one.file, "line": one.line, "hole": one.hole}
+        for one in task.functions
+    ]
+    return {name: getattr(task, name) for name in TASK_FIELDS} | {"functions": functions}
 
 
 def as_junit(report: Report) -> str:

@@ -11,7 +11,7 @@ import math
 import re
 import signal
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from ..console import duration
 from ..gtest_report import MARKS
@@ -47,6 +47,13 @@ SIGNALS = {
 SANITIZER_ERROR = re.compile(r"(?:ERROR|WARNING): (\w+Sanitizer: .*)|(\S+: runtime error: .*)")
 SENTENCE_LENGTH_MAX = 300
 
+# The last event may have these fields of a Judgement.
+FIELD_TYPES = {
+    **dict.fromkeys(("sentence", "program", "note", "progress", "remark"), str),
+    "events": list,
+    "draws": bool,
+}
+
 
 @dataclass(frozen=True)
 class Example:
@@ -80,33 +87,13 @@ class Judgement:
     promise: str = ""  # The broken promise, with its place.
 
 
-@dataclass(frozen=True)
-class Finished:
-    """The event that ends a report."""
-
-    verdict: str
-    seeds: int
-    seed: int | None
-    failed_after: float | None
-    sentence: str
-    program: str
-    events: list[str]
-    draws: bool
-    note: str
-    key: str
-    progress: str
-    remark: str
-    work: dict[str, int]
-    example: Example | None
-    promise: str
-
-
 @dataclass
 class Told:
     """The events that a process has reported."""
 
     seeds: list[int] = field(default_factory=list)
-    finished: Finished | None = None
+    finished: Judgement | None = None  # The event that ends the report.
+    work: dict[str, int] = field(default_factory=dict)
 
 
 class Garbled(Exception):
@@ -125,13 +112,11 @@ def judge(
     try:
         read(ended.events, told)
     except Garbled as error:
-        told.finished = None
         sentence = f"The report of the grader is damaged ({error}); some code has overwritten it."
         verdict = Judgement(CRASHED, sentence)
     else:
         verdict = verdict_of(ended, told, seeds, limit_seconds)
-    lack = missing(told.finished.work, least, least_file) if told.finished else ""
-    if verdict.verdict == PASSED and lack:
+    if verdict.verdict == PASSED and (lack := missing(told.work, least, least_file)):
         # No single seed repeats this failure.
         return Judgement(STUCK, lack, seeds=len(told.seeds), failed_after=ended.seconds)
     verdict.seeds = len(told.seeds)
@@ -177,50 +162,32 @@ def read_event(line: str, told: Told) -> None:
     if kind == "seed" and is_count(event.get("seed")):
         told.seeds.append(event["seed"])
     elif kind == "finished":
-        told.finished = finished(event)
+        told.finished, told.work = finished(event)
     else:
         raise Garbled("an event is unknown")
 
 
-def finished(event: dict) -> Finished:
-    """Parses the last event. A pass omits some of its fields."""
-    found = Finished(
-        event.get("verdict", ""),
-        event.get("seeds", 0),
-        event.get("seed"),
-        event.get("failed_after"),
-        event.get("sentence", ""),
-        event.get("program", ""),
-        event.get("events", []),
-        event.get("draws", False),
-        event.get("note", ""),
-        str(event.get("key", "")),
-        event.get("progress", ""),
-        event.get("remark", ""),
-        event.get("work", {}),
-        example_of(event),
-        str(event.get("promise", "")),
-    )
+def finished(event: dict) -> tuple[Judgement, dict[str, int]]:
+    """Parses the last event, and also returns its counts of work. A pass omits some fields."""
+    given = {name: event[name] for name in ("seed", "seeds", "failed_after") if name in event}
+    given |= {name: str(event[name]) for name in ("key", "promise") if name in event}
+    given |= {name: event[name] for name in FIELD_TYPES if name in event}
+    found = Judgement(event.get("verdict", ""), example=example_of(event), **given)
+    work = event.get("work", {})
     good = (
         found.verdict in REPORTED
         and is_count(found.seeds)
         and (found.seed is None or is_count(found.seed))
         and (found.failed_after is None or is_duration(found.failed_after))
-        and isinstance(found.sentence, str)
-        and isinstance(found.program, str)
-        and isinstance(found.events, list)
-        and isinstance(found.draws, bool)
-        and isinstance(found.note, str)
-        and isinstance(found.progress, str)
-        and isinstance(found.remark, str)
-        and isinstance(found.work, dict)
-        and all(map(is_count, found.work.values()))
+        and all(isinstance(getattr(found, name), kind) for name, kind in FIELD_TYPES.items())
+        and isinstance(work, dict)
+        and all(map(is_count, work.values()))
         and all(isinstance(line, str) for line in found.events)
         and (found.verdict == PASSED or found.seed is not None)
     )
     if not good:
         raise Garbled("the last event is incomplete")
-    return found
+    return found, work
 
 
 def example_of(event: dict) -> Example | None:
@@ -247,18 +214,7 @@ def verdict_of(ended: Ended, told: Told, seeds: range, limit_seconds: float) -> 
     """Returns the verdict for a valid report, which may still be incomplete."""
     found = told.finished
     if found and found.verdict != PASSED:
-        return Judgement(
-            found.verdict,
-            found.sentence,
-            found.seed,
-            program=found.program,
-            failed_after=found.failed_after,
-            events=found.events,
-            draws=found.draws,
-            progress=found.progress,
-            example=found.example,
-            promise=found.promise,
-        )
+        return replace(found, note="", remark="", key="")  # Only a pass has these.
     if ended.excess and ended.status != 0:
         verdict = TOO_SLOW if ended.excess.is_time else CRASHED
         return Judgement(verdict, excess(ended), exceeded=True)
