@@ -86,6 +86,16 @@ def capture(
     return status, "\n".join(lines)
 
 
+def stdout_or_nothing(command: Sequence[str], cwd: Path | None = None) -> str:
+    """Returns the untranslated output of a tool, or "" if it is missing or takes a minute."""
+    env = {**os.environ, "LC_ALL": "C"}
+    try:
+        done = subprocess.run(command, capture_output=True, timeout=60, cwd=cwd, env=env)
+    except (OSError, subprocess.TimeoutExpired):
+        return ""
+    return done.stdout.decode(errors="replace")
+
+
 def version_of(*command: str | Path) -> tuple[int, ...]:
     """Returns the version that a command prints, or () if the program is missing."""
     if shutil.which(command[0]) is None:

@@ -7,10 +7,11 @@ from __future__ import annotations
 
 import os
 import re
-import subprocess
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+
+from ..process import stdout_or_nothing
 
 # The student's last print may lack the end of its line, so these two may begin within a line.
 HEADER = re.compile(r"\*\*\* SIG\w+: stack:$", re.MULTILINE)
@@ -48,7 +49,6 @@ MACHINERY = (
 STRUCK = 2
 
 FRAMES_MAX = 24
-SECONDS_MAX = 60
 
 
 @dataclass(frozen=True)
@@ -150,14 +150,8 @@ def by_program(frames: Sequence[RawFrame], root: Path) -> Iterator[tuple[Path, l
 def resolved(program: Path, offsets: Sequence[int], root: Path) -> list[str]:
     """Translates the offsets of a program with a single call of addr2line."""
     command = ["addr2line", "-C", "-f", "-i", "-p", "-e", str(program), *map(hex, offsets)]
-    try:
-        answer = subprocess.run(
-            command, capture_output=True, check=False, timeout=SECONDS_MAX, cwd=root
-        ).stdout.decode("utf-8", errors="replace")
-    except (OSError, subprocess.TimeoutExpired):
-        return []
     found = []
-    for line in answer.splitlines():
+    for line in stdout_or_nothing(command, root).splitlines():
         match = RESOLVED.match(line)
         place = own_source(match["file"], root) if match else None
         if match and place and not is_standard(match["function"]):
@@ -187,7 +181,8 @@ STRING = re.compile(
     r"std::basic_string(?P<view>_view)?<char, std::char_traits<char>(?:, std::allocator<char>)? ?>"
 )
 CLONE = re.compile(r" \[clone [^\]]*\]")
-OPERATOR = re.compile(r"operator(?:\(\)|<=>|<<=?|>>=?|->\*?|<=?|>=?)")
+# An arrow or the name of an operator is one token, because its brackets have no partners.
+TOKEN = re.compile(r"operator(?:\(\)|<=>|<<=?|>>=?|->\*?|<=?|>=?)|->|.")
 
 # Longer arguments of templates and functions are left out.
 ARGUMENTS_LENGTH_MAX = {"<": 24, "(": 32}
@@ -206,36 +201,14 @@ def short_name(function: str) -> str:
 
 def without_long_arguments(name: str) -> str:
     """Replaces long outermost lists of arguments, in <> and in (), by "…"."""
-    short = ""
-    position = 0
-    while position < len(name):
-        if match := OPERATOR.match(name, position):
-            short += match[0]
-            position = match.end()
-            continue
-        mark = name[position]
-        end = closing(name, position) if mark in CLOSING else position + 1
-        arguments = name[position:end]
-        if mark in CLOSING and len(arguments) > ARGUMENTS_LENGTH_MAX[mark]:
-            arguments = f"{mark}…{CLOSING[mark]}"
-        short += arguments
-        position = end
-    return short
-
-
-def closing(name: str, begin: int) -> int:
-    """Returns the position after the bracket that closes the one at `begin`, or the end."""
+    pieces: list[str] = []  # Each is a token, or a whole list.
     depth = 0
-    position = begin
-    while position < len(name):
-        if match := OPERATOR.match(name, position):
-            position = match.end()
-            continue
-        if name.startswith("->", position):
-            position += 2
-            continue
-        depth += {"<": 1, "(": 1, ">": -1, ")": -1}.get(name[position], 0)
-        position += 1
-        if depth == 0:
-            return position
-    return len(name)
+    for token in TOKEN.findall(name):
+        pieces.append(pieces.pop() + token if depth else token)
+        depth = max(0, depth + {"<": 1, "(": 1, ">": -1, ")": -1}.get(token, 0))
+    return "".join(
+        f"{one[0]}…{CLOSING[one[0]]}"
+        if one[0] in CLOSING and len(one) > ARGUMENTS_LENGTH_MAX[one[0]]
+        else one
+        for one in pieces
+    )

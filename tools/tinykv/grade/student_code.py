@@ -3,12 +3,12 @@
 import json
 import os
 import re
-import subprocess
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path, PurePosixPath
 
 from .. import cpp_text, holes
 from ..files import files_of_student
+from ..process import stdout_or_nothing
 from ..text import read_text
 from ..workspace import STUBS, Workspace
 from . import points
@@ -22,8 +22,6 @@ LATER_PARTS = {"stage4-txn/txn/commands.cc": "4c"}
 ACCESSOR = re.compile(r"\s*return\s+[\w.>*-]+(?:\(\))?\s*;\s*}")
 # The head of a const member function ends like this.
 CONST = re.compile(r"\)\s*const\b[\w\s&]*\{\Z")
-
-SECONDS_MAX = 60
 
 
 def functions_of(workspace: Workspace, part: str) -> list[Function]:
@@ -103,17 +101,7 @@ def addresses_of(functions: Sequence[Function], program: Path) -> list[list[int]
     The lists are empty if readelf is missing or cannot read the program.
     """
     command = ["readelf", "--wide", "--debug-dump=decodedline", str(program)]
-    try:
-        table = subprocess.run(
-            command,
-            capture_output=True,
-            check=False,
-            timeout=SECONDS_MAX,
-            env={**os.environ, "LC_ALL": "C"},
-        ).stdout.decode("utf-8", errors="replace")
-    except (OSError, subprocess.TimeoutExpired):
-        table = ""
-    return addresses_in(table, functions)
+    return addresses_in(stdout_or_nothing(command), functions)
 
 
 def addresses_in(table: str, functions: Sequence[Function]) -> list[list[int]]:
