@@ -427,7 +427,7 @@ class StandaloneTest(ScratchTest):
         flags = self.flags()
         make_standalone(self.workspace, flags)
         self.assertEqual((flags.stage, flags.stores, flags.schedulers), (4, 1, 0))
-        self.assertTrue(flags.data.endswith("standalone"))
+        self.assertEqual(flags.data.name, "standalone")
 
     def test_flags_of_a_cluster_are_refused(self) -> None:
         for changes in ({"stage": 3}, {"stores": 3}, {"schedulers": 1}):

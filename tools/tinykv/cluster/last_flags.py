@@ -121,5 +121,5 @@ def replaced_by(options: Options, last: Options) -> set[str]:
 
 def flag_text(name: str, value: object) -> str:
     """Returns an option as the user would type it."""
-    flag = "--" + name.replace("_", "-")
+    flag = plans.flag_of(name)
     return flag if value is True else f"{flag} {shown(value) if isinstance(value, Path) else value}"

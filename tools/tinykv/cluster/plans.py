@@ -54,6 +54,10 @@ class Options:
         """Whether the cluster has a scheduler. From stage 3 on, this is the default."""
         return self.stage >= 3 and self.schedulers != 0
 
+    def configured(self) -> dict[str, object]:
+        """Reads the top-level keys of the configuration file, if there is one."""
+        return settings(self.config) if self.config else {}
+
 
 def newest(workspace: Workspace) -> int:
     """Returns the newest stage of this tree. A hand-out does not have all stages."""
@@ -99,13 +103,6 @@ def check(options: Options) -> None:
         raise UsageError(f"--config {options.config}: no such file")
 
 
-def all_plans(workspace: Workspace, program: Path, options: Options) -> list[Plan]:
-    """Returns the plans for all servers of the stage. REQUIRES: no server runs."""
-    if options.stage < 2:
-        return [plan(workspace, program, options)]
-    return cluster_plans(workspace, program, options)
-
-
 def protect(workspace: Workspace, options: Options) -> dict[str, str]:
     """Returns the flags about security that all servers get, and creates the files for them."""
     security.remove(workspace)
@@ -122,28 +119,22 @@ def plan(workspace: Workspace, program: Path, options: Options) -> Plan:
     Flags of the user override the configuration file, which overrides our defaults.
     """
     flags = protect(workspace, options)
-    if options.config:
-        flags["--config"] = str(options.config)
-    if options.data:
-        flags["--data"] = str(options.data)
-    if options.listen:
-        flags["--listen"] = str(options.listen)
-    if options.status_listen:
-        flags["--status-listen"] = str(options.status_listen)
+    for key in ("config", "data", "listen", "status_listen"):
+        if value := getattr(options, key):
+            flags[flag_of(key)] = str(value)
     folder = workspace.state / f"stage{options.stage}"
     log = folder / "server.log"
     check_config(program, words(flags))
 
-    configured = settings(options.config) if options.config else {}
+    configured = options.configured()
     defaults = {
-        "--data": str(folder / "data"),
-        "--listen": LISTEN_DEFAULT,
-        "--status-listen": STATUS_LISTEN_DEFAULT,
+        "data": str(folder / "data"),
+        "listen": LISTEN_DEFAULT,
+        "status_listen": STATUS_LISTEN_DEFAULT,
     }
-    for flag, value in defaults.items():
-        if flag not in flags and key_of(flag) not in configured:
-            flags[flag] = value
-    status = flags.get("--status-listen") or str(configured[key_of("--status-listen")])
+    for key in (key for key in defaults if key not in configured):
+        flags.setdefault(flag_of(key), defaults[key])
+    status = flags.get("--status-listen") or str(configured["status_listen"])
     return Plan(program, words(flags), addresses.parse(status, "--status-listen"), log)
 
 
@@ -168,7 +159,7 @@ def cluster_plans(workspace: Workspace, program: Path, options: Options) -> list
 
 def needs_raw_port(workspace: Workspace, options: Options) -> bool:
     """Returns whether `up` chooses a raw port. Hand-outs have none, and the user's settings win."""
-    configured = settings(options.config) if options.config else {}
+    configured = options.configured()
     table = configured.get("scheduler")
     is_set = isinstance(table, dict) and "raw_port_offset" in table
     if is_set or configured.get("tikv_protocol") is False:
@@ -179,7 +170,7 @@ def needs_raw_port(workspace: Workspace, options: Options) -> bool:
 
 def store_group(workspace: Workspace, program: Path, options: Options) -> Group:
     """Returns where the stores are. The flags and the configuration have the addresses of store 1."""
-    configured = settings(options.config) if options.config else {}
+    configured = options.configured()
     check_cluster_settings(options, configured)
     return Group(
         "store",
@@ -201,11 +192,10 @@ def logs_of(workspace: Workspace, options: Options) -> Path:
 
 def data_of(workspace: Workspace, options: Options) -> Path:
     """Returns the folder that has the data folders of a cluster."""
-    configured = settings(options.config) if options.config else {}
     default = logs_of(workspace, options) / "data"
     # The archive's commands also work in subfolders, and must find the same data there.
     base = workspace.root if installed.ROOT else Path.cwd()
-    return options.data or base / str(configured.get("data", default))
+    return options.data or base / str(options.configured().get("data", default))
 
 
 def check_cluster_settings(options: Options, configured: dict[str, object]) -> None:
@@ -234,6 +224,6 @@ def revival(program: Path, member: Member) -> Plan:
     return Plan(program, words(flags), status, Path(member.log), member.number, role=member.role)
 
 
-def key_of(flag: str) -> str:
-    """Returns the configuration key that a flag overrides."""
-    return flag.removeprefix("--").replace("-", "_")
+def flag_of(key: str) -> str:
+    """Returns the flag that sets an option, or overrides a key of the configuration."""
+    return "--" + key.replace("_", "-")

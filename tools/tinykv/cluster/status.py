@@ -70,12 +70,8 @@ def status(workspace: Workspace, as_json: bool) -> int:
     else:
         print_cluster(cluster, checks, verdict)
         sql.describe(sql.load(workspace))
-    return 0 if verdict == "serving" and has_leader(cluster, checks) else 1
-
-
-def has_leader(cluster: Cluster, checks: Sequence[tuple[Member, str, dict | None]]) -> bool:
-    """Returns whether the cluster has a leader. A single server needs none."""
-    return cluster.stage < 2 or store_leader(checks) != 0
+    has_leader = cluster.stage < 2 or store_leader(checks) != 0  # A single server needs none.
+    return 0 if verdict == "serving" and has_leader else 1
 
 
 def store_leader(checks: Sequence[tuple[Member, str, dict | None]]) -> int:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import argparse
-import contextlib
+import dataclasses
 import os
 import shlex
 from collections.abc import Sequence
@@ -15,7 +15,6 @@ from ..flags import Parser
 from ..workspace import Workspace, shown
 from . import address as addresses, copies, installed, last_flags, owner, plans, scheduled
 from . import first_start, security, sql, state
-from .address import Address
 from .group import STORES_DEFAULT, remember_cluster_id
 from .installed import script, title
 from .plans import Options
@@ -62,6 +61,10 @@ def add_flags(workspace: Workspace, parser: Parser) -> None:
     """Adds the flags of ./tinykv up to `parser`."""
     parser.epilog = HELP_OF_ARCHIVE if installed.ROOT else HELP
     flag = parser.add_argument
+
+    def address_flag(name: str, about: str) -> None:
+        flag(name, type=lambda text: addresses.parse(text, name), metavar="HOST:PORT", help=about)
+
     stage = f"the stage whose server to start (default: the newest one, {plans.newest(workspace)})"
     from_2, from_3, in_4 = ", from stage 2 on", ", from stage 3 on", ", in stage 4"
     listen = f"{plans.LISTEN_DEFAULT}; for a cluster see below"
@@ -95,23 +98,16 @@ def add_flags(workspace: Workspace, parser: Parser) -> None:
         action="store_true",
         help="add a store to the running cluster, without any other flag",
     )
-    flag("--data", metavar="DIR", help="data folder (default: .tinykv/stageN/data)")
-    flag(
-        "--listen",
-        metavar="HOST:PORT",
-        help=f"address for clients (default: {listen})",
+    flag("--data", type=absolute, metavar="DIR", help="data folder (default: .tinykv/stageN/data)")
+    address_flag("--listen", f"address for clients (default: {listen})")
+    address_flag(
+        "--status-listen", f"address of the status page and the metrics (default: {status_listen})"
     )
-    flag(
-        "--status-listen",
-        metavar="HOST:PORT",
-        help=f"address of the status page and the metrics (default: {status_listen})",
-    )
-    flag(
+    address_flag(
         "--scheduler-listen",
-        metavar="HOST:PORT",
-        help=f"address of the first scheduler (default: {scheduled.LISTEN_DEFAULT})",
+        f"address of the first scheduler (default: {scheduled.LISTEN_DEFAULT})",
     )
-    flag("--config", metavar="FILE", help="a configuration file in TOML")
+    flag("--config", type=absolute, metavar="FILE", help="a configuration file in TOML")
     flag(
         "--tls",
         action="store_true",
@@ -121,9 +117,15 @@ def add_flags(workspace: Workspace, parser: Parser) -> None:
     flag("--insecure", action="store_true", help="admit all accounts and machines without TLS")
     flag(
         "--sql",
+        type=absolute,
         metavar="PROGRAM",
         help="also start this TinySQL server, for MySQL clients (see docs/use/sql.md)",
     )
+
+
+def absolute(text: str) -> Path:
+    """Parses a path. It becomes absolute, as a later `up` may use it in another folder."""
+    return Path(os.path.abspath(text))
 
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
@@ -134,19 +136,23 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     else:
         solutions.add_flag(workspace, parser)
     arguments = parser.parse(words)
-    if not arguments.add_store:
-        if solutions.needs_sandbox(arguments):
-            return up_in_sandbox(workspace, arguments, words)
-        program = None if arguments.sql is None else Path(os.path.abspath(arguments.sql))
-        if program is not None:
-            sql.check(program, arguments)
-        result = up(workspace, options_of(workspace, arguments))
-        if program is not None:
-            sql.start(workspace, program)
-        return result
-    if len(words) > 1:
-        raise UsageError("--add-store takes no other flags: the new store is like the others")
-    return add_store(workspace)
+    if arguments.add_store:
+        if len(words) > 1:
+            raise UsageError("--add-store takes no other flags: the new store is like the others")
+        return add_store(workspace)
+    if solutions.needs_sandbox(arguments):
+        return up_in_sandbox(workspace, arguments, words)
+    if arguments.sql:
+        sql.check(arguments.sql, arguments)
+    if arguments.standalone:
+        make_standalone(workspace, arguments)
+    if arguments.stage is None:
+        arguments.stage = default_stage(workspace)
+    given = {one.name: getattr(arguments, one.name) for one in dataclasses.fields(Options)}
+    result = up(workspace, Options(**given))
+    if arguments.sql:
+        sql.start(workspace, arguments.sql)
+    return result
 
 
 def up_in_sandbox(workspace: Workspace, arguments: argparse.Namespace, words: Sequence[str]) -> int:
@@ -162,32 +168,6 @@ def up_in_sandbox(workspace: Workspace, arguments: argparse.Namespace, words: Se
     return solutions.run_in_sandbox(workspace, arguments.solution, script, stage)
 
 
-def options_of(workspace: Workspace, arguments: argparse.Namespace) -> Options:
-    """Converts the flags. Paths become absolute, as a later `up` may use them in another folder."""
-
-    def path(text: str | None) -> Path | None:
-        return None if text is None else Path(os.path.abspath(text))
-
-    def address(text: str | None, flag: str) -> Address | None:
-        return None if text is None else addresses.parse(text, flag)
-
-    if arguments.standalone:
-        make_standalone(workspace, arguments)
-    return Options(
-        stage=default_stage(workspace) if arguments.stage is None else arguments.stage,
-        stores=arguments.stores,
-        schedulers=arguments.schedulers,
-        data=path(arguments.data),
-        listen=address(arguments.listen, "--listen"),
-        status_listen=address(arguments.status_listen, "--status-listen"),
-        scheduler_listen=address(arguments.scheduler_listen, "--scheduler-listen"),
-        config=path(arguments.config),
-        tls=arguments.tls,
-        insecure=arguments.insecure,
-        solution=arguments.solution,
-    )
-
-
 def make_standalone(workspace: Workspace, arguments: argparse.Namespace) -> None:
     """Changes the flags to those of a single server. In stage 4, it is its own scheduler."""
     if arguments.stage not in (None, plans.TRANSACTIONS):
@@ -199,7 +179,7 @@ def make_standalone(workspace: Workspace, arguments: argparse.Namespace) -> None
     arguments.schedulers = 0
     folder = solutions.state_of(workspace, arguments.solution or "")
     default = last_flags.standalone_data(workspace) or folder / "standalone"
-    arguments.data = arguments.data or str(default)
+    arguments.data = arguments.data or default
 
 
 def up(workspace: Workspace, options: Options, program: Path | None = None) -> int:
@@ -261,14 +241,15 @@ def death_of(cluster: Cluster, options: Options) -> str:
 def start_all(workspace: Workspace, options: Options, program: Path | None) -> Cluster:
     """Builds and starts all servers. REQUIRES: no server runs."""
     empty = Cluster(options.stage, [], options.solution or "")
-    data = plans.data_of(workspace, options) if options.stage >= 2 else None
-    if data:
-        owner.check(data, empty.solution)
+    if options.stage < 2:
+        program = program or built(workspace, empty, with_scheduler=False)
+        return start(workspace, empty, [plans.plan(workspace, program, options)])
+    data = plans.data_of(workspace, options)
+    owner.check(data, empty.solution)
     program = program or built(workspace, empty, options.has_scheduler)
-    wanted = plans.all_plans(workspace, program, options)
-    if data:
-        owner.remember(data, empty.solution)
-    with first_start.recorded(data, wanted) if data else contextlib.nullcontext():
+    wanted = plans.cluster_plans(workspace, program, options)
+    owner.remember(data, empty.solution)
+    with first_start.recorded(data, wanted):
         cluster = start(workspace, empty, wanted)
         remember_cluster_id(wanted[0])
     return cluster
