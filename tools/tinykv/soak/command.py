@@ -15,7 +15,7 @@ from ..flags import Parser, seed, whole_number
 from ..history import LEVELS, SERIALIZABLE, SNAPSHOT
 from ..workspace import Workspace
 from . import ctl
-from .faults import FAULTS
+from .faults import DOCTOR, FAULTS
 from .load import PROGRAM
 from .namespaces import Namespaces
 from .plans import STORES
@@ -128,7 +128,6 @@ def run_with_faults(workspace: Workspace, read: argparse.Namespace) -> int:
         stage, read.minutes, read.seed, read.rate, network, read.only, read.json, read.history
     )
     options = dataclasses.replace(options, is_serializable=is_serializable)
-    options = dataclasses.replace(options, takes_locks=not workspace.is_handout)
     outcome = build_and_run(workspace, options)
     if options.history:
         level = f" --isolation {SERIALIZABLE}" if is_serializable else ""
@@ -173,9 +172,9 @@ def check(workspace: Workspace, stage: int, network: str, only: Sequence[str]) -
             "each other their addresses, and would connect without the proxies"
         )
     for fault in FAULTS:
-        if stage == 2 and fault.needs_scheduler and fault.name in only:
+        if stage == 2 and fault.needs and fault.name in only:
             raise UsageError(f"--only {fault.name}: stage 2 has no scheduler")
-        if workspace.is_handout and fault.needs_doctor and fault.name in only:
+        if workspace.is_handout and fault.needs == DOCTOR and fault.name in only:
             raise UsageError(f"--only {fault.name}: a hand-out has no {ctl.PROGRAM} doctor")
 
 
@@ -204,5 +203,5 @@ def build_and_run(workspace: Workspace, options: Options) -> Outcome:
     schedulers = [scheduled.PROGRAM] if options.stage > 2 else []
     server = plans.SERVERS[options.stage]
     build.build(workspace, "release", [PROGRAM, ctl.PROGRAM, server, *schedulers])
-    options = dataclasses.replace(options, has_doctor=not workspace.is_handout)
+    options = dataclasses.replace(options, is_handout=workspace.is_handout)
     return run(workspace, options, workspace.program("release", PROGRAM).parent)

@@ -25,6 +25,11 @@ from .health import leading_stores
 from .regions import members_of
 from .servers import Server
 
+# Stage 2 has no scheduler. Hand-outs lack the command doctor, which needs a scheduler, too.
+SCHEDULER, DOCTOR = "scheduler", "doctor"
+
+type Inject = Callable[[Arena], str]
+
 
 @dataclass(frozen=True)
 class Fault:
@@ -32,12 +37,22 @@ class Fault:
 
     name: str
     what: str
-    run: Callable[[Arena], str]
-    calls_may_fail: bool = True  # Whether calls may exceed their deadline.
-    needs_scheduler: bool = False
-    needs_doctor: bool = False  # Hand-outs lack this command.
+    run: Inject
+    needs: str  # SCHEDULER, DOCTOR or "".
+    calls_may_fail: bool  # Whether calls may exceed their deadline.
 
 
+FAULTS: list[Fault] = []  # They have the order of this file, on which each seed depends.
+
+
+def fault(
+    name: str, what: str, needs: str = "", calls_may_fail: bool = True
+) -> Callable[[Inject], None]:
+    """Returns a decorator that adds a function to FAULTS."""
+    return lambda run: FAULTS.append(Fault(name, what, run, needs, calls_may_fail))
+
+
+@fault("kill-leader", "kill -9 of the leader")
 def kill_leader(arena: Arena) -> str:
     """Kills the leader with kill -9. The other stores elect a new leader."""
     leads = arena.leader()
@@ -47,6 +62,7 @@ def kill_leader(arena: Arena) -> str:
     return f"store-{leads}"
 
 
+@fault("kill-follower", "kill -9 of a follower")
 def kill_follower(arena: Arena) -> str:
     """Kills a follower with kill -9."""
     victim = arena.random.choice(arena.followers())
@@ -56,6 +72,7 @@ def kill_follower(arena: Arena) -> str:
     return f"store-{victim}"
 
 
+@fault("kill-all", "kill -9 of all servers")
 def kill_all(arena: Arena) -> str:
     """Kills all servers at once with kill -9, as when the power fails."""
     arena.wait_whole()
@@ -66,6 +83,7 @@ def kill_all(arena: Arena) -> str:
     return "all"
 
 
+@fault("pause-leader", "SIGSTOP of the leader")
 def pause_leader(arena: Arena) -> str:
     """Stops the leader with SIGSTOP. When it continues, it still believes that it leads."""
     leads = arena.leader()
@@ -75,6 +93,19 @@ def pause_leader(arena: Arena) -> str:
     return f"store-{leads}"
 
 
+@fault("pause-followers", "SIGSTOP of two followers in turn")
+def pause_followers(arena: Arena) -> str:
+    """Stops two followers in turn with SIGSTOP."""
+    victims = arena.random.sample(arena.followers(), 2)
+    for victim in victims:
+        arena.wait_whole()
+        arena.stores[victim].signal(signal.SIGSTOP)
+        serve_without(arena, victim)
+        arena.stores[victim].signal(signal.SIGCONT)
+    return " and ".join(f"store-{victim}" for victim in victims)
+
+
+@fault("pause-majority", "SIGSTOP of all stores but one", needs=SCHEDULER)
 def pause_majority(arena: Arena) -> str:
     """Stops all stores but one with SIGSTOP, until both clients and dashboard show the outage."""
     victims = arena.followers()
@@ -92,17 +123,7 @@ def pause_majority(arena: Arena) -> str:
     return f"{len(victims)} stores; the dashboard knew it {delay:.0f} s after a call had failed"
 
 
-def pause_followers(arena: Arena) -> str:
-    """Stops two followers in turn with SIGSTOP."""
-    victims = arena.random.sample(arena.followers(), 2)
-    for victim in victims:
-        arena.wait_whole()
-        arena.stores[victim].signal(signal.SIGSTOP)
-        serve_without(arena, victim)
-        arena.stores[victim].signal(signal.SIGCONT)
-    return " and ".join(f"store-{victim}" for victim in victims)
-
-
+@fault("isolate-leader", "the leader's network is cut")
 def isolate_leader(arena: Arena) -> str:
     """Cuts the leader off from the other stores and from clients."""
     leads = arena.leader()
@@ -112,6 +133,7 @@ def isolate_leader(arena: Arena) -> str:
     return f"store-{leads}"
 
 
+@fault("isolate-follower", "a follower's network is cut")
 def isolate_follower(arena: Arena) -> str:
     """Cuts a follower off from the other stores and from clients."""
     victim = arena.random.choice(arena.followers())
@@ -121,18 +143,7 @@ def isolate_follower(arena: Arena) -> str:
     return f"store-{victim}"
 
 
-def cut_one_way(arena: Arena) -> str:
-    """Drops the messages between the leader and a follower in one direction."""
-    leads = arena.leader()
-    other = arena.random.choice(arena.others(leads))
-    sender, receiver = arena.random.choice([(leads, other), (other, leads)])
-    goals = Goals(arena)
-    arena.network.cut(sender, receiver)
-    goals.check_writes()
-    arena.network.heal()
-    return f"what store-{sender} sends to store-{receiver}"
-
-
+@fault("strand-leader", "the leader is cut off from the others, not from clients")
 def strand_leader(arena: Arena) -> str:
     """Cuts the leader off from the other stores, while clients can still reach it."""
     leads = arena.leader()
@@ -145,6 +156,20 @@ def strand_leader(arena: Arena) -> str:
     return f"store-{leads}"
 
 
+@fault("cut-one-way", "one direction between leader and follower is cut")
+def cut_one_way(arena: Arena) -> str:
+    """Drops the messages between the leader and a follower in one direction."""
+    leads = arena.leader()
+    other = arena.random.choice(arena.others(leads))
+    sender, receiver = arena.random.choice([(leads, other), (other, leads)])
+    goals = Goals(arena)
+    arena.network.cut(sender, receiver)
+    goals.check_writes()
+    arena.network.heal()
+    return f"what store-{sender} sends to store-{receiver}"
+
+
+@fault("cut-pair", "leader and follower are cut from each other")
 def cut_pair(arena: Arena) -> str:
     """Cuts the connection between the leader and a follower. The other stores reach both."""
     leads = arena.leader()
@@ -156,6 +181,7 @@ def cut_pair(arena: Arena) -> str:
     return f"store-{leads} and store-{other}"
 
 
+@fault("rolling-restart", "SIGTERM and restart, server after server", calls_may_fail=False)
 def rolling_restart(arena: Arena) -> str:
     """Restarts the servers one by one, as for an upgrade. No call may fail."""
     for scheduler in arena.schedulers.values():
@@ -172,6 +198,7 @@ def rolling_restart(arena: Arena) -> str:
     return "all, one after the other"
 
 
+@fault("lose-disk", "a follower loses its data, and gets it from the others")
 def lose_disk(arena: Arena) -> str:
     """Deletes the data of a follower. Snapshots restore it.
 
@@ -211,6 +238,7 @@ def log_from_the_start(arena: Arena, leads: int) -> str:
     return "the leader's log still begins with its first entry"
 
 
+@fault("fill-disk", "the disk of a store is nearly full")
 def fill_disk(arena: Arena) -> str:
     """Fills the disk of a store. The store rejects writes and continues when it has space again."""
     disk = arena.own_disk
@@ -246,6 +274,7 @@ def fill_disk(arena: Arena) -> str:
     return f"store-{disk.store}"
 
 
+@fault("kill-scheduler", "kill -9 of the leading scheduler", needs=SCHEDULER, calls_may_fail=False)
 def kill_scheduler(arena: Arena) -> str:
     """Kills the leading scheduler with kill -9. The others elect a new leader."""
     leads = arena.leading_scheduler()
@@ -255,6 +284,7 @@ def kill_scheduler(arena: Arena) -> str:
     return leads.name
 
 
+@fault("pause-scheduler", "SIGSTOP of the leading scheduler", needs=SCHEDULER, calls_may_fail=False)
 def pause_scheduler(arena: Arena) -> str:
     """Stops the leading scheduler with SIGSTOP. When it continues, its lease is over."""
     leads = arena.leading_scheduler()
@@ -264,6 +294,12 @@ def pause_scheduler(arena: Arena) -> str:
     return leads.name
 
 
+@fault(
+    "isolate-scheduler",
+    "the leading scheduler's network is cut",
+    needs=SCHEDULER,
+    calls_may_fail=False,
+)
 def isolate_scheduler(arena: Arena) -> str:
     """Cuts the leading scheduler off from the other schedulers, the stores and clients."""
     leads = arena.leading_scheduler()
@@ -273,6 +309,7 @@ def isolate_scheduler(arena: Arena) -> str:
     return leads.name
 
 
+@fault("strand-store", "a leader is cut off from the schedulers only", needs=DOCTOR)
 def cut_store_from_schedulers(arena: Arena) -> str:
     """Cuts a leader off from the schedulers only, and makes it the new leader of a region."""
     assert arena.changes is not None
@@ -329,6 +366,7 @@ def refused_leadership(arena: Arena, store: Server, region: int) -> str:
     return f"{store.name} does not become the new leader of region {region}: {answer}"
 
 
+@fault("strand-scheduler", "the leading scheduler is cut off from the stores only", needs=DOCTOR)
 def cut_scheduler_from_stores(arena: Arena) -> str:
     """Cuts the leading scheduler off from the stores. The other schedulers and clients reach it."""
     leads = arena.leading_scheduler()
@@ -340,6 +378,7 @@ def cut_scheduler_from_stores(arena: Arena) -> str:
     return leads.name
 
 
+@fault("fill-scheduler", "the disk of the leading scheduler is nearly full", needs=DOCTOR)
 def fill_scheduler_disk(arena: Arena) -> str:
     """Takes the free disk space of the leading scheduler away, as another program would."""
     leads = arena.leading_scheduler()
@@ -370,73 +409,6 @@ def cut_both_ways(arena: Arena, one: int, other: int) -> None:
     """Cuts the connection between two hosts in both directions."""
     arena.network.cut(one, other)
     arena.network.cut(other, one)
-
-
-FAULTS = [
-    Fault("kill-leader", "kill -9 of the leader", kill_leader),
-    Fault("kill-follower", "kill -9 of a follower", kill_follower),
-    Fault("kill-all", "kill -9 of all servers", kill_all),
-    Fault("pause-leader", "SIGSTOP of the leader", pause_leader),
-    Fault("pause-followers", "SIGSTOP of two followers in turn", pause_followers),
-    Fault("pause-majority", "SIGSTOP of all stores but one", pause_majority, needs_scheduler=True),
-    Fault("isolate-leader", "the leader's network is cut", isolate_leader),
-    Fault("isolate-follower", "a follower's network is cut", isolate_follower),
-    Fault(
-        "strand-leader", "the leader is cut off from the others, not from clients", strand_leader
-    ),
-    Fault("cut-one-way", "one direction between leader and follower is cut", cut_one_way),
-    Fault("cut-pair", "leader and follower are cut from each other", cut_pair),
-    Fault(
-        "rolling-restart",
-        "SIGTERM and restart, server after server",
-        rolling_restart,
-        calls_may_fail=False,
-    ),
-    Fault("lose-disk", "a follower loses its data, and gets it from the others", lose_disk),
-    Fault("fill-disk", "the disk of a store is nearly full", fill_disk),
-    Fault(
-        "kill-scheduler",
-        "kill -9 of the leading scheduler",
-        kill_scheduler,
-        calls_may_fail=False,
-        needs_scheduler=True,
-    ),
-    Fault(
-        "pause-scheduler",
-        "SIGSTOP of the leading scheduler",
-        pause_scheduler,
-        calls_may_fail=False,
-        needs_scheduler=True,
-    ),
-    Fault(
-        "isolate-scheduler",
-        "the leading scheduler's network is cut",
-        isolate_scheduler,
-        calls_may_fail=False,
-        needs_scheduler=True,
-    ),
-    Fault(
-        "strand-store",
-        "a leader is cut off from the schedulers only",
-        cut_store_from_schedulers,
-        needs_scheduler=True,
-        needs_doctor=True,
-    ),
-    Fault(
-        "strand-scheduler",
-        "the leading scheduler is cut off from the stores only",
-        cut_scheduler_from_stores,
-        needs_scheduler=True,
-        needs_doctor=True,
-    ),
-    Fault(
-        "fill-scheduler",
-        "the disk of the leading scheduler is nearly full",
-        fill_scheduler_disk,
-        needs_scheduler=True,
-        needs_doctor=True,
-    ),
-]
 
 
 def drawn(faults: list[Fault], source: random.Random) -> Iterator[Fault]:

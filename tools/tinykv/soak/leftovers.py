@@ -11,7 +11,6 @@ import json
 import os
 import shutil
 import signal
-from dataclasses import asdict, dataclass
 from pathlib import Path
 
 from ..cluster.state import birth
@@ -20,34 +19,25 @@ from . import disk, namespaces
 FILE = "run.json"
 
 
-@dataclass
-class Content:
-    """The content of FILE. A process is a pid and its birth(), because pids are reused."""
-
-    owner: list
-    servers: list
-    tag: str = ""  # The prefix of the run's network namespaces and links.
-
-
 class Record:
-    """The record of this run."""
+    """The record of this run. A process is a pid and its birth(), because pids are reused."""
 
     def __init__(self, folder: Path) -> None:
         self._file = folder / FILE
-        self._content = Content([os.getpid(), birth(os.getpid())], [])
+        self._content: dict = {"owner": [os.getpid(), birth(os.getpid())], "servers": [], "tag": ""}
         self._write()
 
     def _write(self) -> None:
-        self._file.write_text(json.dumps(asdict(self._content)), encoding="utf-8")
+        self._file.write_text(json.dumps(self._content), encoding="utf-8")
 
     def started(self, pid: int) -> None:
         """Adds a server process."""
-        self._content.servers.append([pid, birth(pid)])
+        self._content["servers"].append([pid, birth(pid)])
         self._write()
 
     def tagged(self, tag: str) -> None:
         """Adds the prefix of the namespaces and links that will be created."""
-        self._content.tag = tag
+        self._content["tag"] = tag
         self._write()
 
     def keep(self) -> None:
@@ -59,15 +49,15 @@ def remove_all(folder: Path) -> None:
     """Removes what killed runs have left, with their folders."""
     for file in folder.glob(f"run-*/{FILE}"):
         with contextlib.suppress(ValueError, TypeError, KeyError):
-            content = Content(**json.loads(file.read_text(encoding="utf-8")))
-            if is_alive(content.owner):
+            content = json.loads(file.read_text(encoding="utf-8"))
+            if is_alive(content["owner"]):
                 continue
-            for server in content.servers:
+            for server in content["servers"]:
                 if is_alive(server):
                     with contextlib.suppress(ProcessLookupError):  # It may end at this moment.
                         os.kill(server[0], signal.SIGKILL)
-            if content.tag:
-                namespaces.remove_leftovers(content.tag)
+            if content["tag"]:
+                namespaces.remove_leftovers(content["tag"])
             for own_disk in file.parent.glob("own-disk*"):
                 disk.unmount(own_disk)
             shutil.rmtree(file.parent, ignore_errors=True)

@@ -10,6 +10,7 @@ from collections.abc import Iterable
 
 from ..cluster.address import Address
 from ..console import Failure
+from ..process import stdout_or_nothing
 from .network import CLIENT, Network
 
 STORE_PORT = 20160
@@ -131,14 +132,7 @@ class Namespaces(Network):
 
 def free_net(owner: int) -> str:
     """Returns the first three numbers of an unused /24 in 198.18/15, a range reserved for tests."""
-    used = set(
-        re.findall(
-            r"\b198\.1[89]\.\d+",
-            subprocess.run(
-                ["ip", "-4", "addr"], capture_output=True, text=True, check=False
-            ).stdout,
-        )
-    )
+    used = set(re.findall(r"\b198\.1[89]\.\d+", stdout_or_nothing(["ip", "-4", "addr"])))
     nets = [f"198.{18 + number // 256}.{number % 256}" for number in range(512)]
     begin = owner % len(nets)
     for net in nets[begin:] + nets[:begin]:
@@ -149,11 +143,8 @@ def free_net(owner: int) -> str:
 
 def remove_leftovers(tag: str) -> None:
     """Removes the namespaces and links of one run."""
-    listed = subprocess.run(["ip", "netns", "list"], capture_output=True, text=True, check=False)
-    for line in listed.stdout.splitlines():
-        name = line.split()[0] if line.split() else ""
-        if name.startswith(f"{tag}-"):
-            quiet("netns", "del", name)
-    links = subprocess.run(["ip", "-o", "link"], capture_output=True, text=True, check=False)
-    for name in re.findall(rf"^\d+: ({tag}[bc]\d?)[@:]", links.stdout, re.MULTILINE):
+    for name in re.findall(rf"(?m)^{tag}-\S+", stdout_or_nothing(["ip", "netns", "list"])):
+        quiet("netns", "del", name)
+    links = stdout_or_nothing(["ip", "-o", "link"])
+    for name in re.findall(rf"^\d+: ({tag}[bc]\d?)[@:]", links, re.MULTILINE):
         quiet("link", "del", name)

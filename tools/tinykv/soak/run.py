@@ -82,9 +82,8 @@ class Options:
     only: list[str] = field(default_factory=list)
     json: Path | None = None
     history: Path | None = None
-    has_doctor: bool = True
     is_serializable: bool = False
-    takes_locks: bool = True  # The servers of a hand-out have no pessimistic locks.
+    is_handout: bool = False  # A hand-out has no doctor and no pessimistic locks.
 
 
 @dataclass
@@ -181,10 +180,10 @@ def build(
     hosts = plans.hosts(options.stage)
     net = stack.enter_context(contextlib.closing(network_of(options.network, hosts, record)))
     plan = Plans(options.stage, programs, folder, net)
-    fills_scheduler = options.has_doctor and (not options.only or "fill-scheduler" in options.only)
+    fills_scheduler = not options.only or "fill-scheduler" in options.only
     schedulers, disks = {}, {}
     for n in plans.SCHEDULERS[options.stage]:
-        if fills_scheduler and can_mount():
+        if fills_scheduler and not options.is_handout and can_mount():
             disks[n] = OwnDisk(folder / f"own-disk-of-scheduler-{n}", n)
             stack.callback(disks[n].close)
         place = disks[n].folder if disks else folder
@@ -258,7 +257,7 @@ def load_command(programs: Path, network: Network, options: Options) -> list[str
         "--rest": f"{REST_SECONDS}s",
         "--seed": options.seed,
     }
-    if not options.takes_locks:
+    if options.is_handout:
         flags["--locks"] = "false"
     if options.is_serializable:
         flags["--serializable"] = "true"
@@ -272,7 +271,7 @@ def soak(arena: Arena, options: Options, outcome: Outcome) -> None:
     arena.wait_whole()
     arena.wait_answers()
     arena.load.end_phase()
-    chosen, outcome.left_out = choose(arena, options.only, options.has_doctor)
+    chosen, outcome.left_out = choose(arena, options.only, has_doctor=not options.is_handout)
     for fault in sequence(chosen, arena, options.minutes):
         if options.minutes:
             arena.run_for(arena.random.uniform(0, CALM_SECONDS_MAX))
@@ -308,9 +307,9 @@ def choose(arena: Arena, only: list[str], has_doctor: bool = True) -> tuple[list
     for fault in faults.FAULTS:
         if only and fault.name not in only:
             continue
-        if fault.needs_scheduler and not arena.schedulers:
+        if fault.needs and not arena.schedulers:
             continue
-        if fault.needs_doctor and not has_doctor:
+        if fault.needs == faults.DOCTOR and not has_doctor:
             continue
         if fault.name in disks and not disks[fault.name]:
             left_out.append(f"{fault.name}: only root can mount a disk")
