@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import argparse
 import json
-import platform
 import re
 import shutil
 import subprocess
@@ -174,7 +173,7 @@ def run_programs(
     results = new_results_folder(workspace, preset, "-".join(labels) or "all")
     say(f"running the tests of {preset}; their output goes to {shown(results)} …")
     summary = results / "ctest.junit"
-    command = [*steady_addresses(preset), *ctest(workspace, preset), "--parallel", str(cores())]
+    command = [*ctest(workspace, preset), "--parallel", str(cores())]
     command += ["--timeout", str(PROGRAM_SECONDS_MAX), "--output-junit", str(summary)]
     command += ["--test-output-truncation", "head"]  # The end of a long output explains more.
     for flag, chosen in (("--label-regex", labels), ("--label-exclude", skipped)):
@@ -232,15 +231,3 @@ def run_graders(workspace: Workspace, options: Options | None = None) -> Tally:
             counted.failed.append(FailedCase(f"grade: {task.task}", message))
     counted.failed += [FailedCase(f"grade: {points.MANIFEST}", error) for error in graded.errors]
     return counted
-
-
-def steady_addresses(preset: str) -> list[str]:
-    """Returns a prefix that disables address randomization for ThreadSanitizer.
-
-    Older versions fail with "unexpected memory mapping" on kernels that randomize 32 bits.
-    """
-    prefix = ["setarch", platform.machine(), "--addr-no-randomize"]
-    if preset != "tsan" or shutil.which("setarch") is None:
-        return []
-    allowed = subprocess.run([*prefix, "true"], capture_output=True, check=False).returncode == 0
-    return prefix if allowed else []
