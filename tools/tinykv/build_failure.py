@@ -16,12 +16,12 @@ from pathlib import Path
 
 from . import ignored, machine, prefixes
 from .console import Failure, MachineFault
-from .files import files_of_student
+from .files import editable_names, files_of_student
 from .git import advice_for_missing
 from .gtest_report import shortened
 from .machine import MIB
 from .process import capture
-from .workspace import EDITABLE, Workspace, shown
+from .workspace import Workspace, shown
 
 # A failed step deletes its output, so a full disk may have that much space again. An object or a
 # program has less than the first size, and a precompiled header less than the second.
@@ -164,7 +164,7 @@ def check_machine(workspace: Workspace, folder: Path, details: str) -> None:
     machine.check_space(Path(tempfile.gettempdir()), MIB)
     if missing := missing_files(workspace):
         raise Failure(advice_for_missing(workspace.root, missing[0]), details)
-    for name in [*ignored.given_digests(workspace), *editable_files(workspace)]:
+    for name in [*ignored.given_digests(workspace), *editable_names(workspace)]:
         if not os.access(workspace.root / name, os.R_OK):
             raise machine.without_rights(workspace.root / name, workspace.root)
     try:
@@ -180,15 +180,9 @@ def check_machine(workspace: Workspace, folder: Path, details: str) -> None:
         ) from fault
 
 
-def editable_files(workspace: Workspace) -> list[str]:
-    """Returns the files that a hand-out has given to the student."""
-    file = workspace.root / EDITABLE
-    return file.read_text("utf-8", "replace").split() if file.is_file() else []
-
-
 def missing_files(workspace: Workspace) -> list[str]:
     """Returns the files of a hand-out that the student has deleted."""
-    names = [*editable_files(workspace), *ignored.given_digests(workspace)]
+    names = [*editable_names(workspace), *ignored.given_digests(workspace)]
     return [name for name in names if not os.path.lexists(workspace.root / name)]
 
 

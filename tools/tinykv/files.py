@@ -35,12 +35,16 @@ def listed(workspace: Workspace, suffixes: Sequence[str] = ()) -> list[str]:
     return [name for name in sorted(names) if name.endswith(tuple(suffixes) or "")]
 
 
+def editable_names(workspace: Workspace) -> list[str]:
+    """Returns the files that a hand-out has given to the student. Other trees have none."""
+    file = workspace.root / EDITABLE
+    return file.read_text("utf-8", "replace").split() if file.is_file() else []
+
+
 def files_of_student(workspace: Workspace) -> list[str]:
     """Returns the C++ files that a student may edit or has added. The reference has none."""
     root = workspace.root
-    if not (root / EDITABLE).is_file():
-        return []
-    names = set((root / EDITABLE).read_text("utf-8", "replace").split())
+    names = set(editable_names(workspace))
     for folder in {(root / name).parent / "own" for name in names}:
         names |= {str(file.relative_to(root)) for file in folder.rglob("*")}
     return sorted(name for name in names if name.endswith((".h", ".cc")))

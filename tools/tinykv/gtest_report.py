@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import xml.etree.ElementTree as ElementTree
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -130,7 +130,10 @@ def excerpt(output: str, lines_max: int | None = DETAILS_LINES_MAX) -> str:
 
 def shortened(message: str, lines_max: int = DETAILS_LINES_MAX) -> str:
     """Returns the beginning of a long message."""
-    lines = message.splitlines()
-    if len(lines) <= lines_max:
-        return message
-    return "\n".join([*lines[:lines_max], f"… and {len(lines) - lines_max} lines more"])
+    return "\n".join(first(message.splitlines(), lines_max))
+
+
+def first(lines: Sequence[str], count: int) -> list[str]:
+    """Returns the first lines, and the number of those left out."""
+    rest = len(lines) - count
+    return [*lines[:count], f"… and {rest} lines more"] if rest > 0 else list(lines)

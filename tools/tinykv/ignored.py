@@ -6,7 +6,7 @@ import re
 from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from .files import SOURCES, listed
+from .files import SOURCES, editable_names, listed
 from .git import git
 from .text import read_text
 from .workspace import EDITABLE, Workspace
@@ -71,7 +71,7 @@ def files_of(workspace: Workspace) -> list[Ignored]:
     if not (root / DIGESTS).is_file() or not (root / EDITABLE).is_file():
         return []
     given = given_digests(workspace)
-    editable = set((root / EDITABLE).read_text("utf-8", "replace").split())
+    editable = set(editable_names(workspace))
     own = {posixpath.join(posixpath.dirname(name), "own") for name in editable}
     own = {folder for folder in own if (root / folder / "README.md").is_file()}
     names = [one for one in listed(workspace, (*SOURCES, *BUILD_FILES)) if (root / one).is_file()]

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Sequence
 
 from ..compiler_errors import EXCERPT
 from ..console import BOLD, GREEN, RED, colour, say
-from ..gtest_report import MARKS
+from ..gtest_report import MARKS, first
 from . import causes, verdicts
 from .points import Part, runs_real_servers
 from .result import Report, TaskResult
@@ -243,12 +243,6 @@ def printable(line: str) -> str:
     return "".join(
         mark if mark.isprintable() else f"\\x{ord(mark):02x}" for mark in line.expandtabs(4)
     )
-
-
-def first(lines: Sequence[str], count: int) -> list[str]:
-    """Returns the first lines, and the number of those left out."""
-    rest = len(lines) - count
-    return [*lines[:count], f"… and {rest} lines more"] if rest > 0 else list(lines)
 
 
 def last(lines: Sequence[str], count: int) -> list[str]:
