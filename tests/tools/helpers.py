@@ -47,19 +47,22 @@ def python_program(path: Path) -> str:
     return f"#!{sys.executable}\n{path.read_text(encoding='utf-8')}"
 
 
+def with_output[T](function: Callable[..., T], *arguments: object) -> tuple[T, str]:
+    """Calls a function, and returns its result and what it has written to stdout."""
+    with contextlib.redirect_stdout(io.StringIO()) as text:
+        return function(*arguments), text.getvalue()
+
+
 def printed(function: Callable[..., object], *arguments: object) -> str:
     """Calls a function, and returns what it has written to stdout."""
-    with contextlib.redirect_stdout(io.StringIO()) as text:
-        function(*arguments)
-    return text.getvalue()
+    return with_output(function, *arguments)[1]
 
 
 def run_tinykv(workspace: Workspace, *words: object) -> str:
     """Runs a command of ./tinykv that must succeed, and returns what it has written to stdout."""
-    with contextlib.redirect_stdout(io.StringIO()) as text:
-        status = cli.dispatch(workspace, list(map(str, words)))
-    assert status == 0, text.getvalue()
-    return text.getvalue()
+    status, text = with_output(cli.dispatch, workspace, list(map(str, words)))
+    assert status == 0, text
+    return text
 
 
 def git(root: Path, *words: str) -> str:

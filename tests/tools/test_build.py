@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
-import io
 import os
 from unittest import mock
 
@@ -12,7 +10,7 @@ from tinykv.console import Failure
 from tinykv.flags import Parser
 from tinykv.workspace import EDITABLE
 
-from .helpers import ScratchTest
+from .helpers import ScratchTest, printed
 
 # This fake cmake logs its arguments. With --fresh, it creates the same cache file as the real one.
 CMAKE = """#!/bin/sh
@@ -43,9 +41,8 @@ class BuildTest(ScratchTest):
         """Builds. Returns the output and the calls of cmake."""
         log = self.root / "cmake.log"
         log.unlink(missing_ok=True)
-        with contextlib.redirect_stdout(io.StringIO()) as text:
-            build.build(self.workspace, "release", targets)
-        return text.getvalue(), log.read_text().splitlines()
+        text = printed(build.build, self.workspace, "release", targets)
+        return text, log.read_text().splitlines()
 
     def test_a_second_build_does_not_configure(self) -> None:
         text, calls = self.build()

@@ -1,7 +1,5 @@
 """Builds a tiny project with our CMake functions, in a folder whose name has special characters."""
 
-import contextlib
-import io
 import os
 import shutil
 import subprocess
@@ -12,7 +10,7 @@ from tinykv import build
 from tinykv.console import Failure
 from tinykv.workspace import Workspace, here
 
-from .helpers import ScratchTest
+from .helpers import ScratchTest, printed
 
 TOOLS = ("c++", "ccache", "cmake", "ninja", "protoc")
 OURS = ("CMakePresets.json", "proto/CMakeLists.txt", "common/cmake/*.*")
@@ -62,10 +60,9 @@ class RefusedPathTest(ScratchTest):
                 mock.patch.multiple(build, setup=mock.DEFAULT, configure=mock.DEFAULT),
                 mock.patch.multiple(build, compile_targets=mock.DEFAULT, toolchain=mock.DEFAULT),
                 mock.patch("shutil.which", return_value=ccache),
-                contextlib.redirect_stdout(io.StringIO()) as text,
             ):
-                build.build(Workspace(self.root / "R&D"), "release")
-            self.assertEqual(text.getvalue().count("contains '&'; install ccache"), count)
+                text = printed(build.build, Workspace(self.root / "R&D"), "release")
+            self.assertEqual(text.count("contains '&'; install ccache"), count)
 
 
 class WarningTest(ScratchTest):
@@ -132,8 +129,8 @@ class SpecialPathTest(ScratchTest):
         self.file("part/given.h", "const int kGiven = 4;\n")
         self.file("proto/eraftpb.proto", 'syntax = "proto3";\nimport "raft_cmdpb.proto";\n')
         self.assertEqual(self.build(), {"program_all.cc.o", "eraftpb.pb.h"})
-        printed = subprocess.check_output([self.workspace.program("nogrpc", "program")], text=True)
-        self.assertEqual(printed, f"{self.root} 5")
+        said = subprocess.check_output([self.workspace.program("nogrpc", "program")], text=True)
+        self.assertEqual(said, f"{self.root} 5")
 
         (self.root / "proto/errorpb.proto").touch()
         self.assertEqual(self.build(), {"errorpb.pb.h", "raft_cmdpb.pb.h", "eraftpb.pb.h"})

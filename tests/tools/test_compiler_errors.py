@@ -1,7 +1,5 @@
 """Tests the sentences about compiler errors, with messages recorded from real mistakes."""
 
-import contextlib
-import io
 import os
 import re
 import string
@@ -15,6 +13,7 @@ from tinykv.grade.report import error_place, first_errors
 from tinykv.workspace import EDITABLE
 
 from .grade.test_grader import GradeTest
+from .helpers import printed
 
 CASES = Path(__file__).with_name("compiler_errors.txt")
 
@@ -145,9 +144,6 @@ class CompilerErrorsTest(GradeTest):
             on_line("a.cc:2:1: warning: unused variable ‘a’ [-Wunused-variable]")
             return 0
 
-        with (
-            mock.patch.object(build, "follow", follow),
-            contextlib.redirect_stdout(io.StringIO()) as out,
-        ):
-            build.compile_targets(self.workspace, "release", [])
-        self.assertRegex(out.getvalue(), r"\na\.cc:1: .*`co_await`\.\na\.cc:2: .*`return`.*\n\Z")
+        with mock.patch.object(build, "follow", follow):
+            out = printed(build.compile_targets, self.workspace, "release", [])
+        self.assertRegex(out, r"\na\.cc:1: .*`co_await`\.\na\.cc:2: .*`return`.*\n\Z")

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
-import io
 import json
 import os
 import subprocess
@@ -15,7 +13,7 @@ from tinykv import cli, history
 from tinykv.console import UsageError
 from tinykv.workspace import Workspace, here
 
-from .helpers import ScratchTest
+from .helpers import ScratchTest, with_output
 
 SERIALIZABLE = ("--isolation", "serializable")
 
@@ -50,10 +48,9 @@ class CheckerTest(ScratchTest):
         self, events: Sequence[dict], word: str, reason: str = "", flags: Sequence[str] = ()
     ) -> None:
         file = self.file("test.jsonl", "".join(f"{json.dumps(event)}\n" for event in events))
-        with contextlib.redirect_stdout(io.StringIO()) as out:
-            status = cli.dispatch(here(), ["check-history", str(file), *flags])
-        self.assertEqual(out.getvalue().split()[0], word, out.getvalue())
-        self.assertIn(reason, out.getvalue())
+        status, out = with_output(cli.dispatch, here(), ["check-history", str(file), *flags])
+        self.assertEqual(out.split()[0], word, out)
+        self.assertIn(reason, out)
         self.assertEqual(status, 0 if word == "yes" else 1)
 
 

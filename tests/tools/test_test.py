@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
-import io
 import os
 import subprocess
 from pathlib import Path
@@ -15,7 +13,7 @@ from tinykv.flags import Parser
 from tinykv.grade.result import Report, TaskResult
 from tinykv.gtest_report import Program, Tally
 
-from .helpers import ScratchTest
+from .helpers import ScratchTest, with_output
 
 GTEST = """<?xml version="1.0" encoding="UTF-8"?>
 <testsuites tests="5" failures="1" disabled="1" errors="0" time="0.1" name="AllTests">
@@ -139,7 +137,7 @@ class CtestTest(ScratchTest):
         self.program("crash", "#!/bin/sh\nexit 3\n")
         counted = self.run_programs("good", "great", "plain", "crash", labels=("g", "p"))
         self.assertEqual(str(counted), "3 passed, 0 failed")
-        with mock.patch("tinykv.build.configure"), contextlib.redirect_stdout(io.StringIO()):
+        with mock.patch("tinykv.build.configure"):
             programs = test.programs_with(self.workspace, "release", ["p", "g"])
             self.assertEqual(programs, ["plain", "good", "great"])
             self.assertEqual(test.programs_with(self.workspace, "release", "pg", "g"), ["plain"])
@@ -158,14 +156,15 @@ class CtestTest(ScratchTest):
 
 
 class RunTest(ScratchTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.enterContext(mock.patch("tinykv.setup.ensure"))
+
     def run_with(self, tally: Tally) -> tuple[int, str]:
         """Runs the whole command, but replaces everything except the counting."""
-        with contextlib.ExitStack() as patches:
-            patches.enter_context(mock.patch("tinykv.setup.ensure"))
-            patches.enter_context(mock.patch("tinykv.build.build"))
-            patches.enter_context(mock.patch("tinykv.test.run_programs", return_value=tally))
-            text = patches.enter_context(contextlib.redirect_stdout(io.StringIO()))
-            return test.command(self.workspace, Parser(), ["--preset", "debug"]), text.getvalue()
+        with mock.patch("tinykv.build.build"), mock.patch.object(test, "run_programs") as run:
+            run.return_value = tally
+            return with_output(test.command, self.workspace, Parser(), ["--preset", "debug"])
 
     def test_the_last_line_is_the_count(self) -> None:
         code, text = self.run_with(Tally(passed=3))
@@ -193,14 +192,12 @@ class RunTest(ScratchTest):
             return run
 
         labels = {"quick": ["unit_test"], "slow": ["server_test"]}
-        with contextlib.ExitStack() as patches:
-            for name in ("run_programs", "run_graders"):
-                patches.enter_context(mock.patch(f"tinykv.test.{name}", check(name)))
-            patches.enter_context(mock.patch("tinykv.build.build", check("build")))
-            patches.enter_context(mock.patch("tinykv.test.programs_by_label", return_value=labels))
-            patches.enter_context(mock.patch("tinykv.grade.points.load"))
-            patches.enter_context(mock.patch("tinykv.setup.ensure"))
-            patches.enter_context(contextlib.redirect_stdout(io.StringIO()))
+        with (
+            mock.patch.multiple(test, run_programs=check("run"), run_graders=check("grade")),
+            mock.patch("tinykv.build.build", check("build")),
+            mock.patch("tinykv.test.programs_by_label", return_value=labels),
+            mock.patch("tinykv.grade.points.load"),
+        ):
             self.assertEqual(test.command(self.workspace, Parser(), flags), 0)
         return done
 
@@ -217,10 +214,7 @@ class RunTest(ScratchTest):
             TaskResult("1-put", "1", "puts", "wrong", 0, 5, "It is wrong.", replay="replay it"),
         ]
         graded = Report("release", 1, [], tasks, ["grade-1 has a task too many"])
-        with contextlib.ExitStack() as patches:
-            patches.enter_context(mock.patch("tinykv.grade.points.load"))
-            patches.enter_context(mock.patch("tinykv.grade.points.check_holes"))
-            patches.enter_context(mock.patch("tinykv.test.grade", return_value=graded))
+        with mock.patch("tinykv.test.points"), mock.patch("tinykv.test.grade", return_value=graded):
             counted = test.run_graders(self.workspace)
         self.assertEqual(str(counted), "1 passed, 2 failed")
         self.assertEqual(counted.failed[0].name, "grade: 1-put")

@@ -19,21 +19,29 @@ from tinykv.cluster.down import down
 from tinykv.cluster.status import status
 from tinykv.cluster.up import default_stage, make_standalone, up
 from tinykv.console import Failure, UsageError
-from tinykv.ports import free_ports
+from tinykv.ports import HOST, free_ports
 
-from ..helpers import FAKE_SERVER, ScratchTest, python_program
+from ..helpers import FAKE_SERVER, ScratchTest, printed, python_program, with_output
 
 
 class RunningTest(ScratchTest):
     """The base of tests that run whole commands."""
 
+    stage = 1
+
     def setUp(self) -> None:
         super().setUp()
-        self.server = self.program("stage1-server", python_program(FAKE_SERVER))
+        self.server = self.program(plans.SERVERS[self.stage], python_program(FAKE_SERVER))
+        # Three schedulers use ports up to 22 above the first one.
+        first = free_ports(35)
         self.options = plans.Options(
-            listen=address.parse(f"127.0.0.1:{free_ports(1)}", "test"),
-            status_listen=address.parse(f"127.0.0.1:{free_ports(1)}", "test"),
+            stage=self.stage,
+            scheduler_listen=address.Address(HOST, first) if self.stage >= 3 else None,
+            listen=address.Address(HOST, first + 23),
+            status_listen=address.Address(HOST, first + 29),
         )
+        self.data = self.workspace.state / f"stage{self.stage}" / "data"
+        self.warnings = self.enterContext(contextlib.redirect_stderr(io.StringIO()))
         self.addCleanup(self.kill)
 
     def kill(self) -> None:
@@ -45,22 +53,17 @@ class RunningTest(ScratchTest):
     def up(self, **changes) -> str:
         """Runs `up` and returns what it printed."""
         options = dataclasses.replace(self.options, **changes)
-        return self.output(lambda: up(self.workspace, options, self.server))[1]
+        return printed(up, self.workspace, options, self.server)
 
     def status(self) -> tuple[int, str]:
-        return self.output(lambda: status(self.workspace, as_json=False))
+        return with_output(lambda: status(self.workspace, as_json=False))
 
     def status_json(self) -> tuple[int, dict]:
-        code, text = self.output(lambda: status(self.workspace, as_json=True))
+        code, text = with_output(lambda: status(self.workspace, as_json=True))
         return code, json.loads(text)
 
     def down(self) -> tuple[int, str]:
-        return self.output(lambda: down(self.workspace))
-
-    def output(self, command) -> tuple[int, str]:
-        with contextlib.redirect_stdout(io.StringIO()) as text:
-            code = command()
-        return code, text.getvalue()
+        return with_output(down, self.workspace)
 
     def members(self) -> list[state.Member]:
         running = state.load(self.workspace)
@@ -190,10 +193,9 @@ class ClusterTest(RunningTest):
             self.up()
         member = self.member()
         with mock.patch.object(server, "STOP_SECONDS_MAX", 0.1):
-            with contextlib.redirect_stderr(io.StringIO()) as text:
-                self.assertEqual(self.down()[0], 0)
-                server.gone_within(member, 10)
-        self.assertIn("did not end", text.getvalue())
+            self.assertEqual(self.down()[0], 0)
+            server.gone_within(member, 10)
+        self.assertIn("did not end", self.warnings.getvalue())
         self.assertFalse(member.alive())
 
     def test_a_server_that_died_is_reported_with_its_log(self) -> None:
@@ -208,9 +210,8 @@ class ClusterTest(RunningTest):
     def test_up_restarts_a_dead_server(self) -> None:
         self.up()
         self.kill_member()
-        with contextlib.redirect_stderr(io.StringIO()) as text:
-            self.up()
-        self.assertIn("had died", text.getvalue())
+        self.up()
+        self.assertIn("had died", self.warnings.getvalue())
         self.assertEqual(self.status()[0], 0)
 
     def test_a_taken_port_is_one_line_and_nothing_half_started(self) -> None:
@@ -287,16 +288,7 @@ class ClusterTest(RunningTest):
 
 
 class StoresTest(RunningTest):
-    def setUp(self) -> None:
-        super().setUp()
-        self.server = self.program("stage2-server", python_program(FAKE_SERVER))
-        first, status = free_ports(3), free_ports(3)
-        self.options = plans.Options(
-            stage=2,
-            listen=address.parse(f"127.0.0.1:{first}", "test"),
-            status_listen=address.parse(f"127.0.0.1:{status}", "test"),
-        )
-        self.data = self.workspace.state / "stage2" / "data"
+    stage = 2
 
     def assert_nothing_left(self) -> None:
         self.assertIsNone(state.load(self.workspace))
@@ -382,9 +374,8 @@ class StoresTest(RunningTest):
         self.up()
         before = self.members()
         self.kill_member("store-2")
-        with contextlib.redirect_stderr(io.StringIO()) as text:
-            self.up()
-        self.assertIn("store-2", text.getvalue())
+        self.up()
+        self.assertIn("store-2", self.warnings.getvalue())
         after = self.members()
         self.assertEqual([after[0], after[2]], [before[0], before[2]])
         self.assertNotEqual(after[1].pid, before[1].pid)
@@ -402,9 +393,8 @@ class StoresTest(RunningTest):
     def test_down_also_removes_dead_stores(self) -> None:
         self.up()
         self.kill_member("store-2")
-        with contextlib.redirect_stderr(io.StringIO()) as text:
-            self.assertEqual(self.down()[0], 0)
-        self.assertIn("store-2", text.getvalue())
+        self.assertEqual(self.down()[0], 0)
+        self.assertIn("store-2", self.warnings.getvalue())
         self.assert_nothing_left()
 
     def test_a_configuration_must_not_set_the_store_id(self) -> None:
@@ -435,26 +425,9 @@ class StandaloneTest(ScratchTest):
                 make_standalone(self.workspace, self.flags(**changes))
 
 
-class LeaderTest(unittest.TestCase):
-    def report(self, role: str, term: int, leads: int) -> dict:
-        return {"regions": [{"role": role, "term": term, "leader_store": leads}]}
-
-    def test_the_newest_leader_counts(self) -> None:
-        old, new = self.report("leader", 6, 1), self.report("leader", 7, 2)
-        self.assertEqual(leader.leader([old, new, None]), 2)
-        self.assertEqual(leader.leader([self.report("follower", 7, 2)]), 0)
-
-    def test_all_must_agree(self) -> None:
-        leads, follows = self.report("leader", 7, 2), self.report("follower", 7, 2)
-        self.assertEqual(leader.agreed([follows, leads]), 2)
-        self.assertEqual(leader.agreed([self.report("follower", 7, 0), leads]), 0)
-        self.assertEqual(leader.agreed([None, leads]), 0)
-
-
 class PlanTest(ScratchTest):
     def flags(self, options: plans.Options) -> dict[str, str]:
-        words = plans.plan(self.workspace, Path("/bin/true"), options).flags
-        return dict(zip(words[::2], words[1::2]))
+        return group.pairs(plans.plan(self.workspace, Path("/bin/true"), options).flags)
 
     def test_flags_override_the_configuration_and_it_overrides_defaults(self) -> None:
         config = self.file("a.toml", 'listen = "127.0.0.1:1"\nstatus_listen = "127.0.0.1:2"\n')

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import unittest
 
-from tinykv.cluster.leader import agreed, role
+from tinykv.cluster.leader import agreed, leader, role
 
 MEMBERS = (1, 2, 3)
 
@@ -20,17 +20,23 @@ def report(store: int, *leaders: int) -> dict:
         "regions": [
             {
                 "id": number,
-                "role": "leader" if leader == store else "follower",
-                "leader_store": leader,
+                "role": "leader" if leads == store else "follower",
+                "leader_store": leads,
                 "term": 5,
                 "peers": [{"store_id": member} for member in MEMBERS],
             }
-            for number, leader in enumerate(leaders, 1)
+            for number, leads in enumerate(leaders, 1)
         ],
     }
 
 
 class LeaderTest(unittest.TestCase):
+    def test_the_newest_leader_counts(self) -> None:
+        new = report(2, 2)
+        new["regions"][0]["term"] += 1
+        self.assertEqual(leader([report(3, 3), new, None]), 2)
+        self.assertEqual(leader([report(1, 2)]), 0)
+
     def test_all_members_must_name_the_leader(self) -> None:
         self.assertEqual(agreed([report(store, 2) for store in MEMBERS]), 2)
         self.assertEqual(agreed([report(1, 2), report(2, 2), None]), 0)

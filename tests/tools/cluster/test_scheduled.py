@@ -2,36 +2,25 @@
 
 from __future__ import annotations
 
-import contextlib
-import io
 import os
 import shutil
 from pathlib import Path
 from unittest import mock
 
-from tinykv.cluster import address, group, plans, scheduled, server
+from tinykv.cluster import address, group, scheduled, server
 from tinykv.cluster.up import add_store
 from tinykv.console import Failure, UsageError
-from tinykv.ports import free_ports
 
-from ..helpers import FAKE_SERVER, python_program
+from ..helpers import FAKE_SERVER, printed, python_program
 from .test_commands import RunningTest
 
 
 class ScheduledTest(RunningTest):
+    stage = 3
+
     def setUp(self) -> None:
         super().setUp()
-        self.server = self.program("stage3-server", python_program(FAKE_SERVER))
         self.program(scheduled.PROGRAM, python_program(FAKE_SERVER))
-        # Three schedulers use ports up to 22 above the first one.
-        first = free_ports(35)
-        self.options = plans.Options(
-            stage=3,
-            scheduler_listen=address.parse(f"127.0.0.1:{first}", "test"),
-            listen=address.parse(f"127.0.0.1:{first + 23}", "test"),
-            status_listen=address.parse(f"127.0.0.1:{first + 29}", "test"),
-        )
-        self.data = self.workspace.state / "stage3" / "data"
         self.client("echo '{\"regions\": 1}'\n" * 9)
 
     def client(self, script: str) -> None:
@@ -44,7 +33,7 @@ class ScheduledTest(RunningTest):
         return group.pairs(self.member(name).flags)
 
     def add_store(self) -> str:
-        return self.output(lambda: add_store(self.workspace, self.server))[1]
+        return printed(add_store, self.workspace, self.server)
 
     def test_the_product_of_stage_4_gets_a_raw_port(self) -> None:
         (self.workspace.root / "database/raw").mkdir(parents=True)
@@ -66,9 +55,8 @@ class ScheduledTest(RunningTest):
 
     def test_up_says_so_if_it_cannot_ask_for_the_stores(self) -> None:
         self.client("echo 'the token is missing'; exit 3")
-        with contextlib.redirect_stderr(io.StringIO()) as errors:
-            self.assertIn("stage 3 is up", self.up())
-        self.assertIn("store list: the token is missing", errors.getvalue())
+        self.assertIn("stage 3 is up", self.up())
+        self.assertIn("store list: the token is missing", self.warnings.getvalue())
 
     def test_up_starts_a_scheduler_before_the_stores(self) -> None:
         text = self.up()
@@ -197,9 +185,8 @@ class ScheduledTest(RunningTest):
         self.up(stores=4)
         self.kill_member("store-2")
         shutil.rmtree(self.data / "store-2")
-        with contextlib.redirect_stderr(io.StringIO()) as text:
-            self.up()
-        self.assertIn("store-2 is left out", text.getvalue())
+        self.up()
+        self.assertIn("store-2 is left out", self.warnings.getvalue())
         self.assertEqual(self.names(), ["scheduler-1", "store-1", "store-3", "store-4"])
         self.add_store()
         self.assertIn("store-2", self.names())

@@ -2,26 +2,22 @@
 
 import contextlib
 import dataclasses
-import io
 from unittest import mock
 
 from tinykv import solution
-from tinykv.cluster import address, plans, state, up
+from tinykv.cluster import plans, state, up
 from tinykv.console import UsageError
-from tinykv.ports import free_ports
 
 from ..helpers import FAKE_SERVER, python_program
 from .test_commands import RunningTest
 
 
 class SolutionTest(RunningTest):
+    stage = 4
+
     def setUp(self) -> None:
         super().setUp()
-        first = free_ports(11)
-        where = [address.parse(f"127.0.0.1:{first + step}", "test") for step in (0, 3, 7)]
-        self.options = plans.Options(
-            stage=4, stores=1, scheduler_listen=where[0], listen=where[1], status_listen=where[2]
-        )
+        self.options = dataclasses.replace(self.options, stores=1)
         self.mine = str(self.root / "my tinykv")
         self.server = None  # up builds the programs.
         self.built = []
@@ -29,7 +25,6 @@ class SolutionTest(RunningTest):
         self.enterContext(contextlib.chdir(self.root))
         self.enterContext(mock.patch("teaching.solution_tree.write"))
         self.enterContext(mock.patch("tinykv.build.build", self.build))
-        self.warnings = self.enterContext(contextlib.redirect_stderr(io.StringIO()))
 
     def build(self, tree, preset, targets) -> None:
         self.built.append(tree)
@@ -56,7 +51,7 @@ class SolutionTest(RunningTest):
         self.kill_member("store-1")
         self.assertIn("with ./tinykv up --solution 'my tinykv' --no-sandbox;", self.status()[1])
         self.up()
-        self.output(lambda: up.add_store(self.workspace))
+        up.add_store(self.workspace)
         self.assertEqual(self.built, [solution.tree_of(self.workspace, self.mine)] * 3)
         self.assertEqual(state.load(self.workspace).solution, self.mine)
         other = dataclasses.replace(self.options, solution="V05", stores=None)

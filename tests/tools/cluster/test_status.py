@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import contextlib
-import io
 import os
 import unittest
 from unittest import mock
 
 from tinykv.cluster import state, status
+
+from ..helpers import printed
 
 
 class StatusTest(unittest.TestCase):
@@ -19,9 +19,7 @@ class StatusTest(unittest.TestCase):
         report = {"serving": False, "pid": pid, **answer}
         with mock.patch.object(status.server, "ask_member", return_value=report):
             found, _ = status.condition(member)
-        with contextlib.redirect_stdout(io.StringIO()) as text:
-            status.print_member(member, found, report)
-        return status.worst(["serving", found]), text.getvalue()
+        return status.worst(["serving", found]), printed(status.print_member, member, found, report)
 
     def test_shows_the_error_that_has_stopped_a_store(self) -> None:
         found, line = self.shown(error="entry 7 cannot be applied")

@@ -1,7 +1,7 @@
 """Imitates the flags and events of a grader program, with one task for each kind of result.
 
 The environment variable FAKE_GRADER changes --list: "deaf" and "unloaded" make it fail, "more"
-adds an unknown task, "less" omits a task.
+adds an unknown task.
 """
 
 import json
@@ -46,10 +46,6 @@ class Run:
     def passed(self):
         self.begin_all()
         self.finish("passed", seeds=len(self.seeds))
-
-
-def passes(run):
-    run.passed()
 
 
 def fail_with(verdict, at=2):
@@ -273,7 +269,7 @@ TASKS = {
     **ENDLESS,
     "shrinks": shrinks,
     "searches": searches,
-    "passes": passes,
+    "passes": Run.passed,
     "not-started": fail_with("not started", at=1),
     "wrong": fail_with("wrong"),
     "stuck": fail_with("stuck"),
@@ -309,8 +305,6 @@ def list_tasks():
     names = list(TASKS)
     if mood == "more":
         names.append("secret")
-    if mood == "less":
-        names.remove("passes")
     print("\n".join(names))
 
 

@@ -20,7 +20,7 @@ from tinykv.grade.grader import Options, grade
 from tinykv.grade.report import show
 from tinykv.grade.result import Report, TaskResult
 
-from ..helpers import ScratchTest, printed, python_program
+from ..helpers import ScratchTest, printed, python_program, with_output
 
 PROGRAM = Path(__file__).parent / "fake_grader.py"
 
@@ -40,9 +40,7 @@ class GradeTest(ScratchTest):
 
     def setUp(self) -> None:
         super().setUp()
-        self.grader = self.workspace.program("release", "grade-1")
-        self.grader.parent.mkdir(parents=True)
-        self.grader.write_text(python_program(PROGRAM), encoding="utf-8")
+        self.grader = self.file("build/release/bin/grade-1", python_program(PROGRAM))
         self.grader.chmod(0o755)
         self.file("a.cc", '  YourCodeHere("1-get");\n')
         self.enterContext(mock.patch.dict(os.environ, {export.STEP_SUMMARY: ""}))
@@ -57,9 +55,8 @@ class GradeTest(ScratchTest):
 
     def grade(self, **options) -> Report:
         """Grades all tasks of the manifest without printing anything."""
-        with contextlib.redirect_stdout(io.StringIO()) as text:
-            report = grade(self.workspace, Options(**options))
-        self.assertEqual(text.getvalue(), "")
+        report, text = with_output(grade, self.workspace, Options(**options))
+        self.assertEqual(text, "")
         return report
 
     def result(self, name: str, **options) -> TaskResult:
@@ -231,9 +228,8 @@ class SeedsTest(GradeTest):
         self.assertEqual(self.result("passes", manifest_seeds=None).seeds, 1)
 
     def test_the_replay_names_the_preset_unless_it_is_the_usual_one(self) -> None:
-        self.grader = self.workspace.program("asan", "grade-1")
-        self.grader.parent.mkdir(parents=True)
-        self.grader.touch(0o755)
+        self.grader = self.file("build/asan/bin/grade-1")
+        self.grader.chmod(0o755)
         task = self.result("wrong", preset="asan")
         self.assertEqual(task.replay, "./tinykv grade --only wrong --seed 2 --preset asan")
 
@@ -303,14 +299,6 @@ class FailsClosedTest(GradeTest):
         self.grader.unlink()
         self.assertRaisesRegex(MachineFault, "grade-1 cannot be started: No such file", self.grade)
 
-    def test_a_broken_manifest_and_unknown_names_stop_it(self) -> None:
-        with self.assertRaises(Failure):
-            self.grade()
-        self.tasks("passes")
-        for options in ({"parts": ["2"]}, {"only": ["pases"]}):
-            with self.assertRaises(UsageError):
-                self.grade(**options)
-
 
 class ProcessesTest(GradeTest):
     def test_servers_and_files_that_a_task_leaves_are_cleared_away(self) -> None:
@@ -374,10 +362,8 @@ class JudgeTest(ScratchTest):
 class CommandTest(GradeTest):
     def command(self, *words: str) -> tuple[int, str, str]:
         """Runs ./tinykv grade. Returns its exit status and its output."""
-        out, err = io.StringIO(), io.StringIO()
-        with contextlib.redirect_stdout(out), contextlib.redirect_stderr(err):
-            status = cli.dispatch(self.workspace, ["grade", *words])
-        return status, out.getvalue(), err.getvalue()
+        with contextlib.redirect_stderr(io.StringIO()) as err:
+            return *with_output(cli.dispatch, self.workspace, ["grade", *words]), err.getvalue()
 
     def test_it_exits_with_0_if_all_passed(self) -> None:
         self.tasks("passes", "wrong")

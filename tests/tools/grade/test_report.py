@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import contextlib
 import dataclasses
-import io
 import json
 import os
 import xml.etree.ElementTree as ElementTree
@@ -14,7 +12,7 @@ from tinykv.grade import causes, export, report, verdicts
 from tinykv.grade.points import Part
 from tinykv.grade.result import NextStep, Report, TaskResult
 
-from ..helpers import ScratchTest
+from ..helpers import ScratchTest, printed
 
 PASSES = TaskResult("1-get", "1", "gets", "passed", 8, 8, seeds=50, seconds=0.5)
 NOT_STARTED = TaskResult("1-put", "1", "puts", "not started", 0, 5, "the hole is to be filled")
@@ -43,20 +41,17 @@ def report_of(*tasks: TaskResult, **more) -> Report:
     return Report("release", 1, [Part("1", "Storage", "grade-1")], tasks, **more)
 
 
+def text_of(*tasks: TaskResult, **more) -> str:
+    return printed(report.show, report_of(*tasks, **more))
+
+
 class TextTest(ScratchTest):
     def setUp(self) -> None:
         super().setUp()
         self.enterContext(mock.patch.dict(os.environ, {"COLUMNS": "120"}))
 
-    def show(self, shown: Report) -> tuple[str, str]:
-        """Returns the output on stdout and on stderr."""
-        out, err = io.StringIO(), io.StringIO()
-        with contextlib.redirect_stdout(out), contextlib.redirect_stderr(err):
-            report.show(shown)
-        return out.getvalue(), err.getvalue()
-
     def test_the_table_has_a_line_a_task_and_the_points(self) -> None:
-        out, _ = self.show(report_of(PASSES, NOT_STARTED, WRONG))
+        out = text_of(PASSES, NOT_STARTED, WRONG)
         self.assertIn("\n  1-get   passed          8/8  gets\n", out)
         self.assertIn("\n  1-put   not started     0/5  puts\n", out)
         self.assertIn("\npart 1: 8 of 20 points\n", out)
@@ -64,11 +59,11 @@ class TextTest(ScratchTest):
 
     def test_a_task_with_real_servers_says_that_a_seed_may_not_repeat(self) -> None:
         real = dataclasses.replace(WRONG, task="1-server-api")
-        self.assertNotIn("real servers", self.show(report_of(WRONG))[0])
-        self.assertIn("real servers", self.show(report_of(real))[0])
+        self.assertNotIn("real servers", text_of(WRONG))
+        self.assertIn("real servers", text_of(real))
 
     def test_a_failure_is_explained(self) -> None:
-        out, _ = self.show(report_of(PASSES, NOT_STARTED, WRONG))
+        out = text_of(PASSES, NOT_STARTED, WRONG)
         for line in (
             "1-scan  wrong  0/7",
             "  seed 3",
@@ -87,7 +82,7 @@ class TextTest(ScratchTest):
         self.assertNotIn("the hole is to be filled", out)
 
     def test_it_fits_the_columns_and_leaves_the_terminal_alone(self) -> None:
-        out, _ = self.show(report_of(WRONG))
+        out = text_of(WRONG)
         self.assertLessEqual(max(map(len, out.splitlines())), 100)
         self.assertIn("\\x1b[31m\\x00", out)
         self.assertFalse(set(out) & {"\x1b", "\x00"})
@@ -97,16 +92,16 @@ class TextTest(ScratchTest):
             TaskResult(name, "1", "", "not run", 0, 1, "no program", replay="again")
             for name in ("a", "b")
         ]
-        self.assertEqual(self.show(report_of(*tasks))[0].count("no program"), 1)
+        self.assertEqual(text_of(*tasks).count("no program"), 1)
 
     def test_compiler_errors_are_shown_once(self) -> None:
         task = TaskResult("1-get", "1", "gets", "not built", 0, 8, "grade-1 could not be built")
-        out, _ = self.show(report_of(task, compiler_output={"grade-1": "a.cc:1:2: error: what?"}))
+        out = text_of(task, compiler_output={"grade-1": "a.cc:1:2: error: what?"})
         self.assertIn("\ngrade-1 does not compile:\n  a.cc:1:2: error: what?\n", out)
         self.assertNotIn("could not be built", out)
 
     def test_the_next_step_stands_before_the_total(self) -> None:
-        out, _ = self.show(report_of(NOT_STARTED, next_step=NextStep(["Do", "this"])))
+        out = text_of(NOT_STARTED, next_step=NextStep(["Do", "this"]))
         self.assertTrue(out.endswith("\n\nDo\nthis\n0 of 5 points, 0 of 1 tasks passed\n"))
 
     def test_one_message_is_told_once_and_another_one_briefly(self) -> None:
@@ -119,7 +114,7 @@ class TextTest(ScratchTest):
             wrong("early", "Stored: member 1 has no vote"),
             order=["early", "other", "late"],
         )
-        out, _ = self.show(shown)
+        out = printed(report.show, shown)
         self.assertEqual((out.count("has no vote"), out.count("the last events:")), (1, 1))
         self.assertIn(
             "  again: run early\n\n"
@@ -152,20 +147,20 @@ class TextTest(ScratchTest):
     def test_progress_and_tasks_without_points(self) -> None:
         free = dataclasses.replace(PASSES, points=0, max_points=0)
         shown = report_of(free, dataclasses.replace(NOT_STARTED, progress="2 of 3 scripts pass"))
-        out, _ = self.show(shown)
+        out = printed(report.show, shown)
         self.assertIn("\n  1-get  passed            -  gets\n", out)
         self.assertIn("\n  1-put  not started     0/5  (2 of 3 scripts pass) puts\n", out)
-        self.assertNotIn("part 1: 0 of 0", self.show(report_of(free))[0])
+        self.assertNotIn("part 1: 0 of 0", text_of(free))
         self.assertIn("| ✅ passed | - |", export.as_markdown(shown))
         self.assertIn("| ⬜ not started (2 of 3 scripts pass) | 0/5 |", export.as_markdown(shown))
 
     def test_a_long_path_stays_whole(self) -> None:
         place = "folder/" * 20 + "a.cc:1:2:"
-        out, _ = self.show(report_of(PASSES, compiler_output={"grade-1": f"{place} error: what?"}))
+        out = text_of(PASSES, compiler_output={"grade-1": f"{place} error: what?"})
         self.assertIn(place, out)
 
     def test_errors_of_the_manifest_are_shown(self) -> None:
-        out, _ = self.show(report_of(PASSES, errors=["grade-1 has a task x"]))
+        out = text_of(PASSES, errors=["grade-1 has a task x"])
         self.assertIn("\nerror: grade-1 has a task x\n", out)
 
     def test_a_sanitizers_report_is_shown_from_its_beginning(self) -> None:
