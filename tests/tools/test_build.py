@@ -120,14 +120,8 @@ class BuildTest(ScratchTest):
         self.assertEqual(calls[0], "--fresh --preset lint")
         self.assertRegex(calls[1], "build/lint .*--target generated_headers$")
 
-    def test_a_failed_build_shows_what_the_compiler_said(self) -> None:
-        self.file("wrong")
-        with self.assertRaisesRegex(Failure, "the release build .* failed") as caught:
-            self.build()
-        self.assertEqual(caught.exception.details, "FAILED: a.o\nc++\na.cc:1: error: what?")
-
-    def test_the_warnings_of_other_steps_do_not_hide_an_error(self) -> None:
+    def test_a_failed_build_shows_the_error_and_not_the_warnings_of_other_steps(self) -> None:
         self.file("wrong", "b.cc:1: warning: why?\n" * 1000)
-        with self.assertRaises(Failure) as caught:
+        with self.assertRaisesRegex(Failure, "the release build .* failed") as caught:
             self.build()
         self.assertEqual(caught.exception.details, "FAILED: a.o\nc++\na.cc:1: error: what?")

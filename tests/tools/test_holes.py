@@ -125,23 +125,16 @@ class HolesTest(unittest.TestCase):
             self.complaint(region(*["x();"] * 61)), "2: hole 1-a has 61 lines; at most 60"
         )
 
-    def test_a_hole_is_whole_statements(self) -> None:
-        for lines in (
-            ["if (x) {", "y();"],
-            ["}", "void G() {"],
-            ["x(1,"],
-            ["x() +"],
-            ["if (x)"],
+    def test_a_hole_is_whole_statements_and_has_no_preprocessor_lines(self) -> None:
+        parts = (["if (x) {", "y();"], ["}", "void G() {"], ["x(1,"], ["x() +"], ["if (x)"])
+        for lines, words in (
+            *((lines, "whole statements") for lines in parts),
+            ([], "contains no code"),
+            (["// nothing"], "contains no code"),
+            (["#ifdef X", "x();", "#endif"], "preprocessor"),
         ):
             with self.subTest(lines):
-                self.assertIn("whole statements", self.complaint(region(*lines)))
-
-    def test_a_hole_has_code(self) -> None:
-        self.assertIn("contains no code", self.complaint(region()))
-        self.assertIn("contains no code", self.complaint(region("// nothing")))
-
-    def test_a_hole_has_no_preprocessor_lines(self) -> None:
-        self.assertIn("preprocessor", self.complaint(region("#ifdef X", "x();", "#endif")))
+                self.assertIn(words, self.complaint(region(*lines)))
 
     def test_a_hole_is_a_whole_function_body(self) -> None:
         begin, end = "// >>> SOLUTION 1-a: hint", "// <<< SOLUTION"

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import gc
 import os
 import socket
@@ -32,18 +31,18 @@ class ProxyTest(unittest.TestCase):
     def setUp(self) -> None:
         self.network = Proxies([1, 2])
         self.addCleanup(self.network.close)
-        self.listener = socket.create_server(("127.0.0.1", self.network.listen(2).port))
+        place = ("127.0.0.1", self.network.listen(2).port)
+        self.listener = self.enterContext(socket.create_server(place))
         self.listener.settimeout(PATIENCE_SECONDS)
-        self.addCleanup(self.listener.close)
 
-    def pair(self) -> tuple[socket.socket, socket.socket]:
-        """Returns both ends of a connection from store 1 to store 2."""
-        near = connect(self.network.seen_from(1, 2))
-        self.addCleanup(near.close)
-        far, _ = self.listener.accept()
+    def accept(self) -> socket.socket:
+        far = self.enterContext(self.listener.accept()[0])
         far.settimeout(PATIENCE_SECONDS)
-        self.addCleanup(far.close)
-        return near, far
+        return far
+
+    def pair(self, host: int = 1) -> tuple[socket.socket, socket.socket]:
+        """Returns both ends of a connection from a host to store 2."""
+        return self.enterContext(connect(self.network.seen_from(host, 2))), self.accept()
 
     def assert_silent(self, end: socket.socket) -> None:
         end.settimeout(SILENCE_SECONDS)
@@ -81,17 +80,14 @@ class ProxyTest(unittest.TestCase):
 
     def test_a_new_connection_waits_for_the_end_of_a_cut(self) -> None:
         self.network.isolate(2)
-        near = connect(self.network.seen_from(CLIENT, 2))
-        self.addCleanup(near.close)
+        near = self.enterContext(connect(self.network.seen_from(CLIENT, 2)))
         near.sendall(b"ask")
         self.listener.settimeout(SILENCE_SECONDS)
         with self.assertRaises(TimeoutError):
             self.listener.accept()
         self.listener.settimeout(PATIENCE_SECONDS)
         self.network.heal()
-        far, _ = self.listener.accept()
-        self.addCleanup(far.close)
-        self.assertEqual(far.recv(10), b"ask")
+        self.assertEqual(self.accept().recv(10), b"ask")
 
     def test_the_end_of_a_connection_is_forwarded(self) -> None:
         near, far = self.pair()
@@ -110,23 +106,19 @@ class ProxyTest(unittest.TestCase):
         self.assertEqual([str(leak.message) for leak in leaks], [])
 
     def test_connections_to_a_dead_store_are_closed(self) -> None:
-        near = connect(self.network.seen_from(2, 1))
-        self.addCleanup(near.close)
+        near = self.enterContext(connect(self.network.seen_from(2, 1)))
         self.assertEqual(near.recv(10), b"")
 
     def test_other_connections_are_not_affected(self) -> None:
         self.network.cut(1, 2)
-        near = connect(self.network.seen_from(CLIENT, 2))
-        self.addCleanup(near.close)
+        near, far = self.pair(CLIENT)
         near.sendall(b"ask")
-        far, _ = self.listener.accept()
-        self.addCleanup(far.close)
         self.assertEqual(far.recv(10), b"ask")
 
     def test_close_frees_the_ports(self) -> None:
         network = Proxies([1, 2])
         place = network.seen_from(CLIENT, 1)
-        with contextlib.closing(connect(place)):
+        with connect(place):
             network.close()
         with self.assertRaises(ConnectionRefusedError):
             connect(place)
@@ -164,7 +156,7 @@ class NamespacesTest(unittest.TestCase):
 
     def echo(self, seconds: float = PATIENCE_SECONDS) -> bytes:
         """Returns the answer of store 1 over a new connection."""
-        with contextlib.closing(connect(self.network.seen_from(CLIENT, 1), seconds)) as end:
+        with connect(self.network.seen_from(CLIENT, 1), seconds) as end:
             end.sendall(b"x")
             return end.recv(1)
 

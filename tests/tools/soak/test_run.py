@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import io
 import json
 import os
 import random
@@ -24,7 +23,7 @@ from tinykv.soak.load import Load, Violation
 from tinykv.soak.run import Outcome, Struck, Options
 from tinykv.soak.verdicts import MIB, Bounds, Verdict
 
-from ..helpers import ScratchTest, printed
+from ..helpers import ScratchTest, printed, with_output
 
 
 class DrawingTest(unittest.TestCase):
@@ -52,13 +51,13 @@ class DrawingTest(unittest.TestCase):
         arena.now.side_effect = range(0, 1000, 25)
         self.assertEqual(len(list(run.sequence(faults.FAULTS, arena, 10))), 24)
 
-    def test_without_its_own_disk_fill_disk_is_left_out(self) -> None:
-        with contextlib.redirect_stdout(io.StringIO()) as out:
-            chosen, left_out = run.choose(mock.Mock(own_disk=None), [])
-        self.assertNotIn("fill-disk", [fault.name for fault in chosen])
-        self.assertEqual(len(chosen), len(faults.FAULTS) - 1)
-        self.assertIn("fill-disk", left_out[0])
-        self.assertIn("fill-disk", out.getvalue())
+    def test_faults_are_left_out_if_the_cluster_lacks_what_they_need(self) -> None:
+        every = {fault.name for fault in faults.FAULTS}
+        for lack, name in (("own_disk", "fill-disk"), ("scheduler_disks", "fill-scheduler")):
+            (chosen, left_out), out = with_output(run.choose, mock.Mock(**{lack: None}), [])
+            self.assertEqual({fault.name for fault in chosen}, every - {name})
+            self.assertEqual(left_out, [f"{name}: only root can mount a disk"])
+            self.assertIn(name, out)
 
     def test_without_schedulers_their_faults_are_left_out(self) -> None:
         chosen, left_out = run.choose(mock.Mock(schedulers={}), [])
@@ -66,18 +65,11 @@ class DrawingTest(unittest.TestCase):
         self.assertIn("kill-leader", [fault.name for fault in chosen])
         self.assertEqual(left_out, [])
 
-    def test_without_their_own_disks_no_scheduler_is_filled(self) -> None:
-        _, left_out = run.choose(mock.Mock(scheduler_disks={}), [])
-        self.assertEqual(left_out, ["fill-scheduler: only root can mount a disk"])
-
-    def test_without_doctor_its_faults_are_left_out(self) -> None:
-        chosen, _ = run.choose(mock.Mock(), ["strand-store", "cut-pair"], has_doctor=False)
-        self.assertEqual([fault.name for fault in chosen], ["cut-pair"])
-
-    def test_only_selects_faults(self) -> None:
-        chosen, left_out = run.choose(mock.Mock(), ["kill-all", "cut-pair"])
-        self.assertEqual({fault.name for fault in chosen}, {"kill-all", "cut-pair"})
-        self.assertEqual(left_out, [])
+    def test_only_selects_among_the_faults_that_need_no_missing_doctor(self) -> None:
+        only = ["kill-all", "cut-pair", "strand-store"]
+        for has_doctor, names in ((True, only), (False, only[:2])):
+            chosen, left_out = run.choose(mock.Mock(), only, has_doctor)
+            self.assertEqual(([fault.name for fault in chosen], left_out), (names, []))
 
 
 def samples(memory_mib: list[float], store: int = 1, **more) -> list[Sample]:
@@ -349,19 +341,14 @@ class RunTest(ScratchTest):
         self.assertEqual(outcome.failure, "key 3: it is gone")
         self.assertEqual(self.folders(), ["store-1.log"])
 
-    def test_the_report_is_for_programs(self) -> None:
-        outcome = Outcome(2, 3, "proxy", faults=[Struck(1.0, "kill-all", "all", 2.0, {"calls": {}})])
-        run.write_json(outcome, self.root / "report.json")
-        content = json.loads((self.root / "report.json").read_text(encoding="utf-8"))
-        self.assertEqual((content["passed"], content["seed"]), (True, 3))
-        self.assertEqual(content["faults"][0]["name"], "kill-all")
-
-    def test_the_report_has_the_longest_time_without_a_write_of_each_kind(self) -> None:
+    def test_the_report_is_for_programs_and_has_the_longest_gap_of_each_kind(self) -> None:
         outcome = Outcome(2, 3, "proxy")
         for name, gap in [("cut-pair", 3.0), ("kill-all", 5.0), ("cut-pair", 1.0)]:
             outcome.add(Struck(1.0, name, "all", 2.0, {"longest_gap_seconds": gap}))
         run.write_json(outcome, self.root / "report.json")
         content = json.loads((self.root / "report.json").read_text(encoding="utf-8"))
+        self.assertEqual((content["passed"], content["seed"]), (True, 3))
+        self.assertEqual(content["faults"][1]["name"], "kill-all")
         self.assertEqual(content["longest_gap_seconds"], {"cut-pair": 3.0, "kill-all": 5.0})
         self.assertRegex(printed(run.show, outcome), r"cut-pair +3.0 s\n +kill-all +5.0 s")
 
