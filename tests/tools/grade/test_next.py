@@ -63,8 +63,7 @@ class NextStepTest(ScratchTest):
         parts = [part for part in self.manifest.parts if part.id in {id_[:2] for id_ in verdicts}]
         report = Report(preset, 1, parts, results, **more)
         passed = dict.fromkeys(earlier, True) | {t: v == "passed" for t, v in verdicts.items()}
-        playable = advice.playground_tasks(self.workspace)
-        report = advice.advised(self.workspace, self.manifest, report, passed, playable)
+        report = advice.advised(self.workspace, self.manifest, report, passed)
         return report.next_step.lines
 
     def test_a_compiler_error_comes_first(self):

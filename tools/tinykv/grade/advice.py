@@ -20,24 +20,17 @@ WITH_STEPS = (verdicts.WRONG, verdicts.STUCK, verdicts.CRASHED)
 FILES_SHOWN_MAX = 3
 
 
-def playground_tasks(workspace: Workspace) -> dict[str, bool]:
-    """Returns the tasks that ./tinykv play can open, each with whether it takes --seed."""
-    has_playground = (workspace.root / "graders/raft/play").is_dir()
-    return {task: task in SEED_TASKS for task in TASKS if has_playground}
-
-
 def advised(
     workspace: Workspace,
     manifest: Manifest,
     report: Report,
     passed: Mapping[str, bool],
-    playable: Mapping[str, bool],
     explain: Callable[[TaskResult], TaskResult] = lambda failure: failure,
 ) -> Report:
     """Returns the report with the order of the book and with its next step.
 
     `passed` says whether each task has passed when it was last graded with all its seeds.
-    `playable` comes from playground_tasks(). `explain` adds details to the first failure.
+    `explain` adds details to the first failure.
     """
     if not workspace.is_handout and report.passed:
         return report
@@ -48,7 +41,7 @@ def advised(
         tasks = [explain(one) if one is first else one for one in report.tasks]
         report = replace(report, tasks=tasks)
     adviser = Adviser(workspace, manifest, order, report)
-    return replace(report, next_step=adviser.step(passed, playable))
+    return replace(report, next_step=adviser.step(passed))
 
 
 class Adviser:
@@ -64,21 +57,21 @@ class Adviser:
         self._open = points.open_holes(workspace)
         self._preset = "" if report.preset == "release" else f" --preset {report.preset}"
 
-    def step(self, passed: Mapping[str, bool], playable: Mapping[str, bool]) -> NextStep | None:
+    def step(self, passed: Mapping[str, bool]) -> NextStep | None:
         """Returns the next step, or None if there is no advice to give."""
         if output := next(iter(self._report.compiler_output.values()), None):
             place = error_place(output)
             what = f"the compiler error at {place}" if place else "the error of the build"
             return NextStep([f"Next step: repair {what}"])
         if groups := causes.groups(self._report):
-            return self._repair(groups[0], playable)
+            return self._repair(groups[0])
         waiting = {one.task for one in self._report.tasks if one.verdict == verdicts.NOT_STARTED}
         if waiting:
             tasks = [task for task in self._tasks.values() if task.id in waiting]
             return self._fill(tasks, passed) or self._find_hole(tasks[0])
         return self._go_on(passed) if self._workspace.is_handout else None
 
-    def _repair(self, group: Sequence[TaskResult], playable: Mapping[str, bool]) -> NextStep:
+    def _repair(self, group: Sequence[TaskResult]) -> NextStep:
         """Leads to the first of the failures that have one message."""
         result = group[0]
         if result.verdict == verdicts.NOT_RUN:
@@ -100,7 +93,7 @@ class Adviser:
             lines[-1] += " Look first at your functions that ran last."
         elif chapter and newest:
             lines[-1] += " Look first at your code for this chapter."
-        lines.append(self._look_at(group, playable))
+        lines.append(self._look_at(group))
         return NextStep(lines, task.id, chapter)
 
     def _chapter_of_functions(self, task: Task, result: TaskResult) -> str | None:
@@ -109,12 +102,14 @@ class Adviser:
         hole = next((one.hole for one in functions if one.hole), None)
         return points.chapter_of(self._workspace, task, hole) if hole else None
 
-    def _look_at(self, group: Sequence[TaskResult], playable: Mapping[str, bool]) -> str:
+    def _look_at(self, group: Sequence[TaskResult]) -> str:
         """Returns a line with the command that shows a failure best."""
         first = group[0]
-        for one in group:
-            if one.task in playable and one.verdict in WITH_STEPS and not one.exceeded:
-                seed = f" --seed {one.seed}" if playable[one.task] and one.seed is not None else ""
+        has_playground = (self._workspace.root / "graders/raft/play").is_dir()
+        for one in group if has_playground else ():
+            if one.task in TASKS and one.verdict in WITH_STEPS and not one.exceeded:
+                has_seed = one.task in SEED_TASKS and one.seed is not None
+                seed = f" --seed {one.seed}" if has_seed else ""
                 return f"See it step by step: ./tinykv play {one.task}{seed}{self._preset}"
         is_unclear = causes.is_unexplained_crash(first) and traps.EMPTY_CALLBACK not in first.advice
         if is_unclear and self._report.preset in ("release", "debug"):

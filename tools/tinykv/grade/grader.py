@@ -147,8 +147,6 @@ def grade(
     with_grpc = [part.id for part in parts if part.id != "2a" and not part.id.startswith("e")]
     if options.preset == "nogrpc" and with_grpc:
         raise UsageError(f"part {with_grpc[0]} needs gRPC; with nogrpc, name 2a or e1 to e6")
-    # This imports a module, which is safe only before any code of the student has run.
-    playable = advice.playground_tasks(workspace)
     with contextlib.redirect_stdout(io.StringIO()) if quiet else contextlib.nullcontext():
         explain_holes(manifest, options)
         grader = Grader(workspace, options, manifest)
@@ -166,7 +164,7 @@ def grade(
     passed = news_of(options, tasks, results)
     if workspace.is_handout and not options.strict:
         passed = progress.remember(workspace, passed)
-    report = advice.advised(workspace, manifest, report, passed, playable, grader.explained)
+    report = advice.advised(workspace, manifest, report, passed, grader.explained)
     if hooks and not needed and (step := report.next_step):
         part = next((one for one in parts if step.task in manifest.tasks_of(one.program)), parts[0])
         ahead = f"Compile while you read: ./tinykv build {options.preset} --target {part.program}"
