@@ -25,10 +25,8 @@ class Ctl:
 
         If the command fails, the last object has the key "error".
         """
-        flags = ["--address", self.addresses, "--deadline", DEADLINE, "--json"]
-        command = [self.program, *flags, *words]
-        done = subprocess.run(command, capture_output=True, text=True, check=False)
-        return [json.loads(line) for line in (done.stdout + done.stderr).splitlines()]
+        _, text = self.run("--deadline", DEADLINE, "--json", *words)
+        return [json.loads(line) for line in text.splitlines()]
 
     def run(self, *words: str) -> tuple[int, str]:
         """Runs a command with its default deadline. Returns its exit status and its text."""

@@ -330,7 +330,7 @@ def cut_store_from_schedulers(arena: Arena) -> str:
         return why
 
     # A random transfer would take the region away again, which the cluster must do by itself.
-    with arena.changes.paused():
+    with arena.changes.changing:
         arena.wait_until(refused, FELT_SECONDS_MAX)
         store, goals = tried[-1]
         goals.check_writes_and_doctor(f"store {store.id}")

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import contextlib
 import random
 import threading
 import time
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from ..console import Failure
@@ -49,7 +48,7 @@ class RegionChanges:
         self._stores = stores
         self._key = key
         self._stopped = threading.Event()
-        self._changing = threading.Lock()
+        self.changing = threading.Lock()  # No change is made while another thread holds this.
         self.made: Counter[str] = Counter()
         self._refusal = "none"
         self._thread = threading.Thread(target=self._run, daemon=True)
@@ -59,12 +58,6 @@ class RegionChanges:
         """Ends the changes."""
         self._stopped.set()
         self._thread.join()
-
-    @contextlib.contextmanager
-    def paused(self) -> Iterator[None]:
-        """Waits for the current change, and makes no other until the block ends."""
-        with self._changing:
-            yield
 
     def check(self) -> None:
         """Raises a Failure if the changes have ended by themselves."""
@@ -80,7 +73,7 @@ class RegionChanges:
 
     def _run(self) -> None:
         while not self._stopped.wait(self._random.uniform(0, PAUSE_SECONDS_MAX)):
-            with self._changing:
+            with self.changing:
                 self._change()
 
     def _change(self) -> None:
