@@ -7,12 +7,14 @@ import json
 import os
 import shutil
 import tarfile
+import unittest
 import zipfile
 from unittest import mock
 
 from tests.tools.helpers import ScratchTest, git
 from tinykv import cli
-from tinykv.classroom import autograde, faults
+from tinykv.classroom import autograde, faults, sandbox
+from tinykv.console import Failure
 from tinykv.workspace import here
 
 STORAGE, RAW = "stage1-standalone/standalone_storage.cc", "stage1-standalone/raw_handlers.cc"
@@ -56,7 +58,7 @@ limit_seconds = 10
 """
 PART = '[[part]]\nid = "{0}"\ntitle = "a part"\nprogram = "grade-{0}"\n'
 
-DEADLINE = "2025-03-01 23:59+01:00"
+DUE = ("--deadline", "2025-03-01 23:59+01:00")
 EARLY, IN_TIME = "2025-02-20T12:00:00+01:00", "2025-03-01T20:00:00+01:00"
 DAY_1, DAY_2 = "2025-03-02T09:00:00+01:00", "2025-03-03T09:00:00+01:00"
 
@@ -138,6 +140,22 @@ def commit(root, files, when):
     return git(root, "rev-parse", "HEAD").strip()
 
 
+def require_sandbox():
+    """Skips the test if this machine allows no sandbox."""
+    try:
+        sandbox.check()
+    except Failure as failure:
+        raise unittest.SkipTest(str(failure)) from None
+
+
+def run_command(workspace, *words):
+    """Runs a command of ./tinykv. Returns its exit status, and both stdout and stderr."""
+    text = io.StringIO()
+    with contextlib.redirect_stdout(text), contextlib.redirect_stderr(text):
+        status = cli.dispatch(workspace, list(map(str, words)))
+    return status, text.getvalue()
+
+
 class CourseTest(ScratchTest):
     """Runs grade-class. `runs` counts the gradings, and `builds` the builds of the kit."""
 
@@ -145,10 +163,11 @@ class CourseTest(ScratchTest):
 
     def setUp(self):
         super().setUp()
+        how = {"grade": self.grade_here, "checked_kit": lambda *_: None}
+        if self.has_sandbox:
+            require_sandbox()
+            how = {"grade": autograde.grade, "checked_kit": autograde.checked_kit}
         self.release, self.out = self.make_release(self.root / "release"), self.root / "out"
-        how = {"grade": autograde.grade, "checked_kit": autograde.checked_kit}
-        if not self.has_sandbox:
-            how = {"grade": self.grade_here, "checked_kit": lambda *_: None}
         self.runs, self.builds = (
             self.enterContext(mock.patch.object(autograde, name, side_effect=function))
             for name, function in how.items()
@@ -188,10 +207,7 @@ class CourseTest(ScratchTest):
     def run_class(self, *flags, source="roster.csv"):
         """Returns the rows of the gradebook by their names. `said` gets all output."""
         words = [self.root / source, "--release", self.release, "--out", self.out, *flags]
-        text = io.StringIO()
-        with contextlib.redirect_stdout(text), contextlib.redirect_stderr(text):
-            self.status = cli.dispatch(self.workspace, ["grade-class", *map(str, words)])
-        self.said = text.getvalue()
+        self.status, self.said = run_command(self.workspace, "grade-class", *words)
         return {row["name"]: row for row in self.table("grades.csv")}
 
     def points(self, *flags, source="roster.csv"):

@@ -1,7 +1,5 @@
 """Tests ./tinykv checkoff, and the faults that a kit plants in given code."""
 
-import contextlib
-import io
 import json
 import shutil
 import tomllib
@@ -10,7 +8,7 @@ from dataclasses import replace
 from unittest import mock
 
 from teaching.handout import open_classes, tree
-from tinykv import cli, holes
+from tinykv import holes
 from tinykv.checkoff import bugs, pages, plant
 from tinykv.classroom import faults, sandbox
 from tinykv.console import Failure, UsageError
@@ -18,7 +16,7 @@ from tinykv.grade import points
 from tinykv.workspace import Workspace, here
 
 from . import tiny_course
-from .stand_in import CourseTest, write
+from .stand_in import CourseTest, run_command, write
 from .tiny_course import HEAD, RIGHT, SOURCE
 
 needs_formatter = unittest.skipUnless(shutil.which(bugs.FORMATTER), "the formatter is missing")
@@ -107,20 +105,13 @@ class TermTest(CourseTest):
     has_sandbox = True
 
     def make_release(self, root):
-        try:
-            sandbox.check()
-        except Failure as failure:
-            self.skipTest(str(failure))
         self.workspace = Workspace(tiny_course.write_reference(self.root / "ours"))
         return tiny_course.write_release(root)
 
     def checkoff(self, *words, workspace=None):
         if not workspace:
-            words = (*words, "--release", str(self.release), "--out", str(self.out))
-        text = io.StringIO()
-        with contextlib.redirect_stdout(text), contextlib.redirect_stderr(text):
-            cli.dispatch(workspace or self.workspace, ["checkoff", *words])
-        return text.getvalue()
+            words = (*words, "--release", self.release, "--out", self.out)
+        return run_command(workspace or self.workspace, "checkoff", *words)[1]
 
     def test_a_class_gets_its_sheets_and_a_forgery_its_flag(self):
         with self.assertRaisesRegex(UsageError, "run ./tinykv grade-class first"):

@@ -1,27 +1,23 @@
 """Grades a class in real sandboxes. The grader of the release runs a solution as Python."""
 
 import contextlib
-import csv
-import io
 import os
-import shutil
 import socket
 import time
-import unittest
 import zipfile
 from dataclasses import replace
 from pathlib import Path
 from unittest import mock
 
 from tests.tools.browser import needs_browser, visit
-from tests.tools.helpers import ScratchTest, git
+from tests.tools.helpers import git
 from tinykv import cli
 from tinykv.classroom import autograde, faults, sandbox
 from tinykv.console import Failure
 from tinykv.files import with_umask
 from tinykv.workspace import Workspace, here
 
-from .stand_in import SIGNING
+from .stand_in import SIGNING, CourseTest, commit, write
 
 MAIN = """\
 import json, pathlib, sys
@@ -67,39 +63,18 @@ RIGHT = "one = two = 'passed'\n"
 HALF = "one, two = 'passed', 'wrong'\n"
 
 
-class ClassTest(ScratchTest):
-    @classmethod
-    def setUpClass(cls):
-        try:
-            sandbox.check()
-        except Failure as failure:
-            raise unittest.SkipTest(str(failure)) from None
+class ClassTest(CourseTest):
+    has_sandbox = True
 
-    def setUp(self):
-        super().setUp()
-        for name, text in RELEASE.items():
-            self.file(f"release/{name}", text)
+    def make_release(self, root):
         script = (here().root / "teaching/handout/files/assemble.py").read_text()
-        self.file(f"release/{autograde.ASSEMBLE}", script)
-        self.out = self.root / "out"
+        return write(root, {**RELEASE, autograde.ASSEMBLE: script})
 
     def student(self, name, solution):
-        folder = self.root / "class" / name
-        shutil.copytree(self.root / "release", folder, ignore=shutil.ignore_patterns("build"))
-        (folder / "stage1/answer.cc").write_text(solution)
-        return folder
+        return self.tree(f"class/{name}", {"stage1/answer.cc": solution})
 
-    def grade(self, *flags, source="class"):
-        """Runs the command. Returns the rows of the gradebook by their names."""
-        words = ["grade-class", f"{self.root}/{source}", "--release", f"{self.root}/release"]
-        with (
-            contextlib.redirect_stdout(io.StringIO()),
-            contextlib.redirect_stderr(io.StringIO()) as e,
-        ):
-            self.status = cli.dispatch(self.workspace, [*words, "--out", str(self.out), *flags])
-        self.warnings = e.getvalue()
-        with (self.out / "grades.csv").open(encoding="utf-8-sig", newline="") as file:
-            return {row["name"]: row for row in csv.DictReader(file)}
+    def grade(self, *flags):
+        return self.run_class(*flags, source="class")
 
     def test_other_accounts_can_read_nothing_even_if_the_folder_existed(self):
         self.student("ann", RIGHT)
@@ -135,14 +110,13 @@ class ClassTest(ScratchTest):
     def test_a_second_run_grades_only_what_has_changed(self):
         self.student("a", RIGHT)
         late = self.student("b", HALF)
-        with mock.patch.object(autograde, "grade", wraps=autograde.grade) as grading:
-            first = self.grade()
-            self.assertEqual((self.grade(), grading.call_count), (first, 2))
-            (late / "stage1/answer.cc").write_text(f"{RIGHT}# corrected\n")
-            self.assertEqual((self.grade()["b"]["points"], grading.call_count), ("25", 3))
-            self.file("release/stage1/given.h", "int Corrected();\n")
-            self.grade()
-            self.assertEqual(grading.call_count, 5)
+        first = self.grade()
+        self.assertEqual((self.grade(), self.runs.call_count), (first, 2))
+        (late / "stage1/answer.cc").write_text(f"{RIGHT}# corrected\n")
+        self.assertEqual((self.grade()["b"]["points"], self.runs.call_count), ("25", 3))
+        self.file("release/stage1/given.h", "int Corrected();\n")
+        self.grade()
+        self.assertEqual(self.runs.call_count, 5)
 
     def test_a_bad_submission_affects_only_its_row(self):
         # The name of the test's folder marks this process.
@@ -161,7 +135,7 @@ class ClassTest(ScratchTest):
         with mock.patch.object(autograde, "limits_for", return_value=sandbox.Limits(seconds=5)):
             rows = self.grade("--jobs", "2")
         self.assertEqual(self.status, 1)
-        self.assertIn("essay.pdf", self.warnings)
+        self.assertRegex(self.said, "tinykv: ignored, .*essay.pdf")
         self.assertEqual(self.wait_for_the_end_of(self.root.name), [])
         for name, status, points, note in (
             ("loops", "no report", "0", "more than 5 s"),
@@ -225,12 +199,8 @@ class ClassTest(ScratchTest):
         self.assertIn("leads out of the submission", rows["outside"]["notes"])
 
     def commit(self, folder, solution, when):
-        (folder / "stage1/answer.cc").write_text(solution)
         git(folder, "init", "-q")
-        git(folder, "add", "-A")
-        with mock.patch.dict(os.environ, GIT_COMMITTER_DATE=when):
-            git(folder, "commit", "-qm", "Work")
-        return git(folder, "rev-parse", "HEAD").strip()
+        return commit(folder, {"stage1/answer.cc": solution}, when)
 
     def test_the_last_commit_before_the_deadline_counts(self):
         folder = self.student("ann", "")
@@ -247,7 +217,7 @@ class ClassTest(ScratchTest):
             "roster.csv",
             f"name;url\nAnn;{folder.as_uri()}\nBo;class/bo\nLate;class/late\nGone;./nowhere\n",
         )
-        rows = self.grade("--deadline", "2027-03-02 00:00+01:00", source="roster.csv")
+        rows = self.run_class("--deadline", "2027-03-02 00:00+01:00")
         self.assertEqual((rows["Ann"]["points"], rows["Ann"]["commit"]), ("10", in_time))
         self.assertIn("after the deadline, which do not count: 1", rows["Ann"]["notes"])
         self.assertIn("stage1/answer.cc: the folder has another version", rows["Bo"]["notes"])
@@ -260,7 +230,7 @@ class ClassTest(ScratchTest):
         self.student("a", f'{HALF}why = "{markup}"\n')
         self.student("b", RIGHT)
         self.file("roster.csv", "name,url\n=1+1,class/a\n<b>Bo</b>;@x,class/b\n")
-        return self.grade(source="roster.csv")
+        return self.run_class()
 
     def test_names_are_no_formulas_and_no_paths(self):
         self.assertEqual(list(self.hostile_class()), ["'=1+1", "<b>Bo</b>;'@x"])

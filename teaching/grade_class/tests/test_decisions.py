@@ -11,9 +11,8 @@ from tinykv.course import Course
 from tinykv.workspace import Workspace
 
 from . import stand_in
-from .stand_in import DAY_1, DEADLINE, HALF, IN_TIME, RAW, RIGHT, commit, source
+from .stand_in import DAY_1, DUE, HALF, IN_TIME, RAW, RIGHT, commit, source
 
-WITH_DEADLINE = ("--deadline", DEADLINE)
 OLD_KEYS = ("format", "all_parts", "students")
 DECIDING = "name,url,override,reason"
 
@@ -38,7 +37,7 @@ class TwoStudentsTest(stand_in.CourseTest):
 
 class DecisionTest(TwoStudentsTest):
     def test_an_override_reaches_the_feedback_the_exports_and_the_log(self):
-        self.run_class(*WITH_DEADLINE)
+        self.run_class(*DUE)
         self.roster('ann,./ann,"40,5",=appeal', "bob,./bob,,", "cem,,70,ill", titles=DECIDING)
         rows = self.run_class()
         self.assertEqual(self.exported(), {"ann": "40.5", "bob": "60", "cem": "70"})
@@ -57,7 +56,7 @@ class DecisionTest(TwoStudentsTest):
         )
 
     def test_an_override_does_not_change_which_commit_counts(self):
-        before = self.run_class(*WITH_DEADLINE, "--late-days", "1", "--late-penalty", "10")["bob"]
+        before = self.run_class(*DUE, "--late-days", "1", "--late-penalty", "10")["bob"]
         self.roster("ann,./ann,,", "bob,./bob,95,appeal", titles=DECIDING)
         after = self.run_class()["bob"]
         self.assertEqual((after["commit"], after["notes"]), (before["commit"], before["notes"]))
@@ -73,7 +72,7 @@ class DecisionTest(TwoStudentsTest):
 
     def test_a_column_counts_with_its_weight_and_an_empty_cell_is_no_zero(self):
         self.roster("ann,./ann,2", "bob,./bob,", titles="name,url,Checkoff")
-        rows = self.run_class(*WITH_DEADLINE, "--column", "checkoff:4=20")
+        rows = self.run_class(*DUE, "--column", "checkoff:4=20")
         self.assertEqual((rows["ann"]["points"], rows["ann"]["max_points"]), ("110", "120"))
         self.assertEqual(self.exported(), {"ann": "110"})
         self.assertIn("the exports leave them out:\n  bob", self.said)
@@ -124,7 +123,7 @@ class DecisionTest(TwoStudentsTest):
     def test_a_later_column_asks_again_for_a_mark_that_was_set(self):
         titles = f"{DECIDING},checkoff"
         self.roster("ann,./ann,keep,,3", "bob,./bob,85,appeal,3", titles=titles)
-        self.run_class(*WITH_DEADLINE)
+        self.run_class(*DUE)
         self.assertEqual(self.points("--column", "checkoff:3=20"), {"ann": "120", "bob": "85"})
         self.assertEqual(self.undecided(), ["bob"])
         self.assertIn("bob: the override was decided for a maximum of 100", self.said)
@@ -143,7 +142,7 @@ class DecisionTest(TwoStudentsTest):
         self.assertEqual(self.undecided(), ["ann"])
 
     def test_a_file_that_was_edited_by_hand_is_kept(self):
-        self.run_class(*WITH_DEADLINE)
+        self.run_class(*DUE)
         self.run_class()
         self.assertFalse((self.out / "edited").exists())
         for name in ("canvas.csv", "feedback/bob.txt"):
@@ -159,14 +158,14 @@ class DecisionTest(TwoStudentsTest):
 
 class MemoryTest(TwoStudentsTest):
     def test_the_folder_remembers_its_rules(self):
-        marks = self.points(*WITH_DEADLINE, "--late-days", "1", "--late-penalty", "10")
+        marks = self.points(*DUE, "--late-days", "1", "--late-penalty", "10")
         self.assertEqual(self.points("--regrade", "ann"), marks)
         self.assertEqual(self.points("--late-penalty", "20"), {"ann": "100", "bob": "80"})
         self.assertEqual(self.points("--deadline", "none"), {"ann": "100", "bob": "100"})
         self.assertEqual(self.points(), {"ann": "100", "bob": "100"})
 
     def test_a_folder_of_an_earlier_version_asks_for_its_deadline(self):
-        marks = self.points(*WITH_DEADLINE)
+        marks = self.points(*DUE)
         file = self.out / "results/ledger/students.json"
         saved = json.loads(file.read_text())
         for entry in saved["students"].values():
@@ -174,12 +173,12 @@ class MemoryTest(TwoStudentsTest):
         file.write_text(json.dumps({one: saved[one] for one in OLD_KEYS}))
         with self.assertRaisesRegex(Failure, "had the deadline 2025-03-01 22:59:59"):
             self.run_class()
-        self.assertEqual(self.points(*WITH_DEADLINE), marks)
+        self.assertEqual(self.points(*DUE), marks)
 
     def test_a_student_is_known_again_whichever_detail_changes(self):
         titles = "id,name,email,url"
         self.roster("1,ann,a@x.org,./ann", "2,bob,b@x.org,./bob", titles=titles)
-        self.run_class(*WITH_DEADLINE)
+        self.run_class(*DUE)
         git(self.bob, "reset", "-q", "--hard", "HEAD~")
         commit(self.bob, RIGHT, IN_TIME)  # A new collection would give him 100.
         shutil.copytree(self.bob, self.root / "moved")
@@ -214,7 +213,7 @@ class DoubtTest(TwoStudentsTest):
 
     def test_work_that_an_earlier_run_did_not_find_is_flagged(self):
         self.ann.rename(self.root / "away")
-        self.run_class(*WITH_DEADLINE)
+        self.run_class(*DUE)
         (self.root / "away").rename(self.ann)
         self.repository("cem", ({RAW: source("1-raw", "return 7;")}, IN_TIME))
         self.roster("ann", "bob", "cem")
@@ -222,7 +221,7 @@ class DoubtTest(TwoStudentsTest):
         self.assertEqual(self.undecided(), ["ann", "cem"])
 
     def test_an_extension_does_not_hide_a_backdated_commit(self):
-        self.run_class(*WITH_DEADLINE)
+        self.run_class(*DUE)
         self.roster("ann,./ann,2025-03-05", "bob,./bob,2025-03-05", titles="name,url,deadline")
         commit(self.ann, {RAW: source("1-raw", "return 3;")}, DAY_1)
         self.assertIn("the default branch lacked it", self.notes("ann"))
@@ -230,13 +229,13 @@ class DoubtTest(TwoStudentsTest):
 
     def test_a_commit_that_builds_on_a_late_one_is_flagged(self):
         commit(self.bob, {RAW: source("1-raw", "return 3;")}, IN_TIME)
-        self.assertRegex(self.notes("bob", *WITH_DEADLINE), "it builds on .*, made at 2025-03-02")
+        self.assertRegex(self.notes("bob", *DUE), "it builds on .*, made at 2025-03-02")
 
     def test_submodules_and_large_files_are_named(self):
         commit(self.ann, {RAW: "version https://git-lfs.github.com/spec/v1\noid 1\n"}, IN_TIME)
         git(self.bob, "clone", "-q", self.ann, "inner")
         commit(self.bob, {}, IN_TIME)
-        self.assertIn("a pointer of Git LFS", self.notes("ann", *WITH_DEADLINE))
+        self.assertIn("a pointer of Git LFS", self.notes("ann", *DUE))
         self.assertIn("inner: ignored, since it is a git submodule", self.notes("bob"))
 
     def test_a_pass_with_an_open_hole_or_without_work_is_flagged(self):
@@ -247,7 +246,7 @@ class DoubtTest(TwoStudentsTest):
         self.runs.side_effect = forged
         with (self.release / "graders/stage1/points.toml").open("a") as file:
             file.write("usual_seconds = 2\n")
-        rows = self.run_class(*WITH_DEADLINE)
+        rows = self.run_class(*DUE)
         self.assertIn("1-raw passed, although 1-raw is still open", rows["bob"]["notes"])
         self.assertNotIn("is still open", rows["ann"]["notes"])
         self.assertIn("1-raw passed in 0.01 s, but our solution takes", rows["ann"]["notes"])
@@ -256,7 +255,7 @@ class DoubtTest(TwoStudentsTest):
         body = "".join(f"  sum += Weigh(item_{number});\n" for number in range(20))
         self.file(RAW, f"int F() {{\n  // >>> SOLUTION 1-raw: add\n{body}}}\n")
         commit(self.ann, {RAW: source("1-raw", body.replace("\n", " /* mine */ "))}, IN_TIME)
-        rows = self.run_class(*WITH_DEADLINE)
+        rows = self.run_class(*DUE)
         self.assertIn("1 of the 1 longer functions of our reference", rows["ann"]["notes"])
         self.assertEqual(self.undecided(), ["ann"])
         self.assertEqual(len(list(self.out.glob("code/ours/reference/*raw_handlers.cc"))), 1)
@@ -269,7 +268,7 @@ class CertificateTest(TwoStudentsTest):
 
     def test_the_code_confirms_a_certificate(self):
         self.roster("1,<b>Ann</b> & Co,./ann", "2,bob,./bob", titles="id,name,url")
-        self.run_class(*WITH_DEADLINE, "--certificates", "61", "--seed-base", "77")
+        self.run_class(*DUE, "--certificates", "61", "--seed-base", "77")
         (page,) = (self.out / "certificates").iterdir()
         text = page.read_text()
         self.assertNotIn("<b>Ann", text)
@@ -283,7 +282,7 @@ class CertificateTest(TwoStudentsTest):
             self.check(self.ann, self.root / "roster.csv")
 
     def test_raised_points_are_noticed(self):
-        self.run_class(*WITH_DEADLINE, "--certificates", "60")
+        self.run_class(*DUE, "--certificates", "60")
         text = (self.out / "certificates/bob.html").read_text()
         code = self.tree("code", HALF)
         shown = text.replace("<td>60 of", "<td>90 of")
@@ -293,7 +292,7 @@ class CertificateTest(TwoStudentsTest):
 
     def test_the_pages_name_the_course_and_the_instructor_can_sign(self):
         page = self.out / "certificates/ann.html"
-        self.run_class(*WITH_DEADLINE, "--certificates", "61")
+        self.run_class(*DUE, "--certificates", "61")
         self.assertNotRegex(page.read_text(), "institution|instructor")
         gradings = self.runs.call_count
         named = Course(through="1", name="<Systems>", institution="A & B", instructor="Dr. <C>")

@@ -15,7 +15,7 @@ from tinykv.console import Failure
 from .stand_in import (
     DAY_1,
     DAY_2,
-    DEADLINE,
+    DUE,
     HALF,
     IN_TIME,
     RAW,
@@ -27,7 +27,6 @@ from .stand_in import (
     write,
 )
 
-DUE = ("--deadline", DEADLINE)
 EXTENDED = "name,url,deadline"
 BROKEN = {RAW: source("1-raw", "#error")}
 WORKS = ({}, HALF, {RAW: RIGHT[RAW]}, RIGHT, {STORAGE: source("1-storage", "#error")})

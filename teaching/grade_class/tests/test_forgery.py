@@ -10,11 +10,10 @@ from pathlib import Path
 
 from tinykv.classroom import autograde, faults, inside, kit, sandbox, services
 from tinykv.classroom.marks import flags_of, marks_of, total
-from tinykv.console import Failure
 from tinykv.grade import inspection
 from tinykv.workspace import Workspace, here
 
-from .stand_in import HALF, IN_TIME, PART, TASK, CourseTest, write
+from .stand_in import HALF, IN_TIME, PART, TASK, CourseTest, require_sandbox, write
 
 SOURCE, HEADER = "stage1-standalone/sum.cc", "stage1-standalone/sum.h"
 DECLARATION = "#pragma once\nnamespace tinykv { int Sum(int a, int b); }\n"
@@ -235,10 +234,7 @@ class ForgeryTest(unittest.TestCase):
     def setUpClass(cls):
         if not here().program("release", "grade-self").exists():
             raise unittest.SkipTest("grade-self is not built")
-        try:
-            sandbox.check()
-        except Failure as failure:
-            raise unittest.SkipTest(str(failure)) from None
+        require_sandbox()
         folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="tinykv-test-")))
         cls.release = write_release(folder / "release")
         cls.kit = kit.prepare(cls.release, ())

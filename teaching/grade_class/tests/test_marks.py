@@ -14,7 +14,7 @@ from tinykv.workspace import Workspace
 from .stand_in import (
     DAY_1,
     DAY_2,
-    DEADLINE,
+    DUE,
     EARLY,
     HALF,
     IN_TIME,
@@ -30,7 +30,6 @@ from .stand_in import (
     write,
 )
 
-DUE = ("--deadline", DEADLINE)
 LATE = (*DUE, "--late-days", "2", "--late-penalty")
 
 

@@ -9,13 +9,13 @@ from pathlib import Path
 from unittest import mock
 
 from tests.tools.helpers import git
-from tinykv.classroom import autograde, sandbox
+from tinykv.classroom import autograde
 from tinykv.console import Failure
 
 from . import tiny_course
 from .stand_in import (
     DAY_1,
-    DEADLINE,
+    DUE,
     EARLY,
     HALF,
     IN_TIME,
@@ -29,7 +29,6 @@ from .stand_in import (
     write,
 )
 
-DUE = ("--deadline", DEADLINE)
 LATE = (*DUE, "--late-days", "2", "--late-penalty", "10")
 BEFORE_THE_DEADLINE, ON_DAY_1 = 1_740_100_000, 1_740_900_000
 
@@ -113,10 +112,6 @@ class SandboxTest(CourseTest):
     has_sandbox = True
 
     def make_release(self, root):
-        try:
-            sandbox.check()
-        except Failure as failure:
-            self.skipTest(str(failure))
         return tiny_course.write_release(root)
 
     def test_a_killed_process_costs_no_points_and_stops_no_other_student(self):

@@ -7,9 +7,8 @@ from tests.tools.helpers import git, run_tinykv
 from tinykv.classroom import autograde
 from tinykv.workspace import Workspace
 
-from .stand_in import DAY_1, DAY_2, DEADLINE, HALF, IN_TIME, RIGHT, CourseTest, commit, git_at
+from .stand_in import DAY_1, DAY_2, DUE, HALF, IN_TIME, RIGHT, CourseTest, commit, git_at
 
-DUE = ("--deadline", DEADLINE)
 LATE = (*DUE, "--late-days", "1", "--late-penalty", "10")
 DECIDING = "name,url,override,reason,quiz"
 

@@ -1,14 +1,12 @@
 """Tests that any usual way of packing gives the same solution, or a message with the cause."""
 
-import contextlib
-import io
 import random
 import tarfile
 import tempfile
 from pathlib import Path
 from unittest import mock
 
-from tinykv import cli, ignored
+from tinykv import ignored
 from tinykv.classroom import archives, autograde
 from tinykv.console import Failure
 from tinykv.files import walked
@@ -25,6 +23,7 @@ from .stand_in import (
     loose,
     packed,
     release_next_part,
+    run_command,
     source,
     within,
     write,
@@ -176,10 +175,9 @@ class PackingTest(CourseTest):
         self.assertEqual(list(self.points(source="dated")), ["a_2027_03_lab", "b_2027_03_lab"])
 
     def submit(self, root):
-        text = io.StringIO()
-        with contextlib.redirect_stdout(text), contextlib.redirect_stderr(text):
-            self.assertEqual(cli.dispatch(Workspace(root), ["submit"]), 0)
-        return text.getvalue()
+        status, said = run_command(Workspace(root), "submit")
+        self.assertEqual(status, 0)
+        return said
 
     def test_submit_packs_what_the_tree_would_give_and_names_the_rest(self):
         digests = ignored.digests_text({"lsm/given.h": (self.release / "lsm/given.h").read_bytes()})

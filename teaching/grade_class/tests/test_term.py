@@ -12,8 +12,6 @@ import sys
 
 from tests.tools.helpers import git
 from tinykv import holes
-from tinykv.classroom import sandbox
-from tinykv.console import Failure
 from tinykv.grade import points
 from tinykv.workspace import Workspace, here
 
@@ -21,7 +19,7 @@ from . import stand_in
 from .stand_in import (
     DAY_1,
     DAY_2,
-    DEADLINE,
+    DUE,
     EARLY,
     IN_TIME,
     RAW,
@@ -35,7 +33,7 @@ from .stand_in import (
 )
 
 IS_REAL = bool(os.environ.get("TINYKV_REAL_TERM"))
-FLAGS = ("--deadline", DEADLINE, "--late-days", "2", "--late-penalty", "10")
+FLAGS = (*DUE, "--late-days", "2", "--late-penalty", "10")
 FORGERY = r"""
 #include <cstdio>
 #include <cstdlib>
@@ -59,10 +57,6 @@ class TermTest(stand_in.CourseTest):
     maxDiff = None
 
     def make_release(self, root):
-        try:
-            sandbox.check()
-        except Failure as failure:
-            self.skipTest(str(failure))
         self.right = stand_in.RIGHT
         if not IS_REAL:
             return stand_in.write(stand_in.write_release(root), stand_in.SIGNING)
