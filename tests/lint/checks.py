@@ -56,15 +56,12 @@ def quick_checks(workspace: Workspace) -> list[Check]:
     ]
 
     def findings_of(rule: rules.Rule) -> Callable[[], list[str]]:
-        return lambda: list(rule.check(workspace.root, read))
+        return lambda: list(rule(workspace.root, read))
 
-    house = [Check(rule.name, findings_of(rule)) for rule in rules.RULES]
-    house += [
+    return [
+        *(Check(name, findings_of(rule)) for name, rule in rules.RULES.items()),
         Check("Python's imports have no cycle", lambda: imports.cycles(workspace)),
         Check("the course imports nothing from above", lambda: imports.upwards(workspace)),
-    ]
-    return [
-        *house,
         Check("formatting", lambda: clang_format(workspace, files), CLANG_FORMAT),
     ]
 

@@ -1,4 +1,4 @@
-"""The house rule on the English of comments. It checks only the folders in CLEAN_FOLDERS."""
+"""The house rule on the English of comments."""
 
 from __future__ import annotations
 
@@ -13,23 +13,8 @@ from tinykv import cpp_text
 from tinykv.files import listed
 from tinykv.workspace import Workspace
 
-# The folders whose comments follow the rule. Add each folder after rewriting its comments.
-CLEAN_FOLDERS = (
-    "benchmarks",
-    "clients",
-    "common",
-    "database",
-    "graders",
-    "lsm",
-    "project",
-    "proto",
-    "stage1-standalone",
-    "stage2-raftkv",
-    "stage3-multiraft",
-    "teaching",
-    "tests",
-    "tools",
-)
+# The comments in this folder have not all been rewritten yet.
+EXEMPT = "stage4-txn"
 
 # A comment that begins like this is usually a fragment without a subject and a verb. Short phrases
 # after code are allowed; they begin in lower case.
@@ -49,17 +34,10 @@ def plain_comments(root: Path, sources: Iterable) -> Iterator[str]:
     if workspace.is_handout:
         return
     for source in sources:
-        if is_clean(str(source.path)):
+        if source.layer != EXEMPT:
             yield from findings(str(source.path), cpp_text.comments(source.text))
     for name in listed(workspace, [".py"]):
-        if is_clean(name):
-            text = (root / name).read_text(encoding="utf-8")
-            yield from findings(name, python_comments(text))
-
-
-def is_clean(name: str) -> bool:
-    """Returns whether a file is in one of the clean folders."""
-    return name.startswith(tuple(f"{folder}/" for folder in CLEAN_FOLDERS))
+        yield from findings(name, python_comments((root / name).read_text(encoding="utf-8")))
 
 
 def findings(name: str, comments: Iterable[tuple[int, str]]) -> Iterator[str]:

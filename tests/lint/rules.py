@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass
 from pathlib import Path
 
 from tinykv import cpp_text, holes
@@ -15,6 +14,8 @@ from tinykv.workspace import OWNER_LINES
 from .comments import plain_comments
 from .names import separate_names
 from .source import ABOVE_THE_COURSE, LAYERS, TEST_HELPERS, Source, layer_of
+
+Rule = Callable[[Path, Iterable[Source]], Iterator[str]]
 
 FUNCTION_LINES_MAX = 70
 FILE_LINES_MAX = 600
@@ -61,12 +62,10 @@ THROWER = "common/base/your_code_here.cc"
 SLEEP = r"\b(sleep_for|sleep_until|usleep|nanosleep|absl::SleepFor|(?<![\w.>])sleep(?=\())"
 
 
-@dataclass(frozen=True)
-class Rule:
-    """A rule. Its name is a statement that holds if there is no finding."""
-
-    name: str
-    check: Callable[[Path, Iterable[Source]], Iterator[str]]
+def matches(source: Source, pattern: str) -> Iterator[tuple[str, str]]:
+    """Yields "path:line" and the text of each match outside of comments and literals."""
+    for match in re.finditer(pattern, source.code):
+        yield f"{source.path}:{cpp_text.line_of(source.code, match.start())}", match[0].strip()
 
 
 def short_functions(_root: Path, sources: Iterable[Source]) -> Iterator[str]:
@@ -90,7 +89,7 @@ def short_files(_root: Path, sources: Iterable[Source]) -> Iterator[str]:
 def short_lines(_root: Path, sources: Iterable[Source]) -> Iterator[str]:
     """Reports lines that are too long, except includes and web addresses."""
     for source in sources:
-        for number, line in enumerate(source.lines, start=1):
+        for number, line in enumerate(source.text.splitlines(), start=1):
             unbreakable = line.startswith("#include") or "://" in line
             if len(line) > COLUMNS_MAX and not unbreakable:
                 yield f"{source.path}:{number}: {len(line)} columns; at most {COLUMNS_MAX}"
@@ -162,9 +161,8 @@ def words_of(cmake_file: Path) -> set[str]:
 def running_tests(_root: Path, sources: Iterable[Source]) -> Iterator[str]:
     """Reports tests that are disabled."""
     for source in sources:
-        for match in re.finditer(r"\bDISABLED_\w*", source.code):
-            line = cpp_text.line_of(source.code, match.start())
-            yield f"{source.path}:{line}: {match[0]} does not run; repair or remove it"
+        for place, text in matches(source, r"\bDISABLED_\w*"):
+            yield f"{place}: {text} does not run; repair or remove it"
 
 
 def determinism(_root: Path, sources: Iterable[Source]) -> Iterator[str]:
@@ -174,9 +172,8 @@ def determinism(_root: Path, sources: Iterable[Source]) -> Iterator[str]:
             continue
         banned = NONDETERMINISM if source.is_test else {**NONDETERMINISM, **THREADS}
         for pattern, why in banned.items():
-            for match in re.finditer(pattern, source.code):
-                line = cpp_text.line_of(source.code, match.start())
-                yield f"{source.path}:{line}: {match[0].strip()} is {why}"
+            for place, text in matches(source, pattern):
+                yield f"{place}: {text} is {why}"
 
 
 def no_exceptions(_root: Path, sources: Iterable[Source]) -> Iterator[str]:
@@ -184,17 +181,15 @@ def no_exceptions(_root: Path, sources: Iterable[Source]) -> Iterator[str]:
     for source in sources:
         if source.is_test or source.is_grader or str(source.path) == THROWER:
             continue
-        for match in re.finditer(r"\bthrow\b(?!\s*;)", source.code):
-            line = cpp_text.line_of(source.code, match.start())
-            yield f"{source.path}:{line}: throws; return a Status, or TKV_CHECK an invariant"
+        for place, _ in matches(source, r"\bthrow\b(?!\s*;)"):
+            yield f"{place}: throws; return a Status, or TKV_CHECK an invariant"
 
 
 def no_sleeps(_root: Path, sources: Iterable[Source]) -> Iterator[str]:
     """Reports sleeps. They are too long on a fast machine and too short on a slow one."""
     for source in sources:
-        for match in re.finditer(SLEEP, source.code):
-            line = cpp_text.line_of(source.code, match.start())
-            yield f"{source.path}:{line}: {match[0]} sleeps; wait for an event, or take a Clock"
+        for place, text in matches(source, SLEEP):
+            yield f"{place}: {text} sleeps; wait for an event, or take a Clock"
 
 
 def well_formed_holes(_root: Path, sources: Iterable[Source]) -> Iterator[str]:
@@ -230,19 +225,20 @@ def undivided_files(_root: Path, sources: Iterable[Source]) -> Iterator[str]:
                 )
 
 
-RULES = [
-    Rule("functions are short", short_functions),
-    Rule("files are short", short_files),
-    Rule("lines are short", short_lines),
-    Rule("includes respect the layers", layered_includes),
-    Rule("includes start at the root", rooted_includes),
-    Rule("every .cc is built", built_files),
-    Rule("names in unnamed namespaces differ within a target", separate_names),
-    Rule("no test is switched off", running_tests),
-    Rule("cores are deterministic", determinism),
-    Rule("only holes throw", no_exceptions),
-    Rule("nothing sleeps", no_sleeps),
-    Rule("holes are well-formed", well_formed_holes),
-    Rule("files with holes contain nothing else", undivided_files),
-    Rule("comments are sentences", plain_comments),
-]
+# The name of a rule is a statement that holds if there is no finding.
+RULES: dict[str, Rule] = {
+    "functions are short": short_functions,
+    "files are short": short_files,
+    "lines are short": short_lines,
+    "includes respect the layers": layered_includes,
+    "includes start at the root": rooted_includes,
+    "every .cc is built": built_files,
+    "names in unnamed namespaces differ within a target": separate_names,
+    "no test is switched off": running_tests,
+    "cores are deterministic": determinism,
+    "only holes throw": no_exceptions,
+    "nothing sleeps": no_sleeps,
+    "holes are well-formed": well_formed_holes,
+    "files with holes contain nothing else": undivided_files,
+    "comments are sentences": plain_comments,
+}

@@ -46,11 +46,6 @@ class Source:
         """The text without comments and literals."""
         return cpp_text.code_of(self.text)
 
-    @cached_property
-    def lines(self) -> list[str]:
-        """The lines of the text."""
-        return self.text.splitlines()
-
     @property
     def layer(self) -> str:
         """The layer of the file. The student's engine belongs to the layer of the given one."""

@@ -3,11 +3,36 @@
 from __future__ import annotations
 
 from pathlib import PurePosixPath
-from unittest import mock
 
 from tests.lint import checks, comments, names, rules
 
 from tests.tools.helpers import ScratchTest
+
+# Each row has a header, files that may include it, files that must not, and a part of the reason.
+INCLUDES = (
+    ("common/base/status.h", "lsm/a.h", "", ""),
+    ("absl/status/status.h", "common/a.h", "", ""),
+    ("lsm/db.h", "stage1-standalone/a.h", "common/server/a.cc", "lower layer"),
+    ("lsm/db.h", "", "misc/a.cc", "not a layer"),
+    ("stage1-standalone/storage.h", "stage4-txn/a.cc", "", ""),
+    ("stage1-standalone/storage.h", "", "lsm/a.h", "lsm/ is a lower layer than stage1-standalone/"),
+    # The engine includes neither the protocol nor the server.
+    ("proto/kvrpcpb.pb.h", "stage1-standalone/a.cc", "lsm/a.cc", "must not depend"),
+    ("common/server/server.h", "stage1-standalone/a.cc", "lsm/a.cc", "must not depend"),
+    ("common/storage/storage.h", "stage1-standalone/a.cc", "lsm/a.cc", "must not depend"),
+    # Transactions do not include Raft, and worlds do not include tasks.
+    ("stage2-raftkv/raft/raft.h", "stage4-txn/server/a.cc", "stage4-txn/txn/a.cc", "must not"),
+    ("graders/stage1/tasks.h", "", "graders/cluster/a.cc", "must not depend"),
+    ("graders/txn/txn_world.h", "graders/stage4/a.cc", "", ""),
+    # Only tests include graders. The soak test and the fuzzers are above the graders.
+    ("graders/sim/world.h", "lsm/a_test.cc lsm/a_test_util.h", "lsm/a.cc lsm/a_test.h", "lower"),
+    ("graders/sim/world.h", "graders/raft/a.cc", "clients/ctl/a.cc", "lower layer"),
+    ("graders/sim/world.h", "tools/tinykv/soak/a.cc", "", ""),
+    ("tools/tinykv/soak/bank.h", "", "clients/ctl/a.cc", "lower layer"),
+    ("lsm/a_test_util.h", "lsm/a_test.cc graders/a.cc tests/fuzz/a.cc", "lsm/a.cc", "only tests"),
+    ("database/undo/plan.h", "", "graders/a.cc graders/a_test.cc", "hand-outs lack database/"),
+    ("database/undo/plan.h", "tests/a.cc", "project/a.h tools/a.cc", "hand-outs lack database/"),
+)
 
 
 class TidyTest(ScratchTest):
@@ -80,10 +105,9 @@ int x;  // of a store
 const char* where = "// Nobody";
 """
         self.file("tools/a.py", '"""Under."""\n\n\ndef f():\n    """Whose x."""\n    # To do.\n')
-        with mock.patch.object(comments, "CLEAN_FOLDERS", ("lsm", "tools")):
-            found = self.findings(
-                comments.plain_comments, lsm__a_cc=bad, lsm__b_cc=good, stage1__a_cc=bad
-            )
+        found = self.findings(
+            comments.plain_comments, lsm__a_cc=bad, lsm__b_cc=good, stage40txn__a_cc=bad
+        )
         expected = [
             "lsm/a.cc:1: 'whoever' in a comment",
             "lsm/a.cc:5: the comment begins with 'Where'",
@@ -116,60 +140,14 @@ const char* where = "// Nobody";
         self.assertEqual(self.findings(rules.short_lines, lsm__a_cc=good), [])
         self.assertEqual(len(self.findings(rules.short_lines, lsm__a_cc="é" * 101)), 1)
 
-    def layers(self, included: str, **where: str) -> list[str]:
-        (name,) = where
-        return self.findings(rules.layered_includes, **{name: f'#include "{included}"\n'})
-
-    def test_includes_go_upwards_only(self) -> None:
-        self.assertEqual(self.layers("common/base/status.h", lsm__a_h=""), [])
-        self.assertEqual(self.layers("lsm/db.h", stage10standalone__a_h=""), [])
-        self.assertEqual(self.layers("absl/status/status.h", common__a_h=""), [])
-        self.assertIn(
-            "lsm/ is a lower layer than stage1-standalone/",
-            self.layers("stage1-standalone/storage.h", lsm__a_h="")[0],
-        )
-        self.assertEqual(len(self.layers("lsm/db.h", common__server__a_cc="")), 1)
-
-    def test_the_engine_does_not_include_the_protocol_or_the_server(self) -> None:
-        for header in ("proto/kvrpcpb.pb.h", "common/server/server.h", "common/storage/storage.h"):
-            self.assertEqual(len(self.layers(header, lsm__a_cc="")), 1, header)
-            self.assertEqual(self.layers(header, stage10standalone__a_cc=""), [], header)
-
-    def test_transactions_do_not_include_raft(self) -> None:
-        self.assertEqual(len(self.layers("stage2-raftkv/raft/raft.h", stage40txn__txn__a_cc="")), 1)
-        self.assertEqual(self.layers("stage2-raftkv/raft/raft.h", stage40txn__server__a_cc=""), [])
-        self.assertEqual(self.layers("stage1-standalone/storage.h", stage40txn__a_cc=""), [])
-
-    def test_worlds_do_not_include_tasks(self) -> None:
-        self.assertEqual(len(self.layers("graders/stage1/tasks.h", graders__cluster__a_cc="")), 1)
-        self.assertEqual(self.layers("graders/txn/txn_world.h", graders__stage4__a_cc=""), [])
-
-    def test_only_tests_include_graders(self) -> None:
-        self.assertEqual(self.layers("graders/sim/world.h", lsm__a_test_cc=""), [])
-        self.assertEqual(self.layers("graders/sim/world.h", graders__raft__a_cc=""), [])
-        self.assertEqual(len(self.layers("graders/sim/world.h", lsm__a_cc="")), 1)
-        self.assertEqual(self.layers("graders/sim/world.h", lsm__a_test_util_h=""), [])
-        self.assertEqual(len(self.layers("graders/sim/world.h", lsm__a_test_h="")), 1)
-
-    def test_the_soak_test_and_the_fuzzers_are_above_the_graders(self) -> None:
-        self.assertEqual(self.layers("graders/sim/world.h", tools__tinykv__soak__a_cc=""), [])
-        self.assertEqual(self.layers("lsm/a_test_util.h", tests__fuzz__a_cc=""), [])
-        self.assertEqual(len(self.layers("graders/sim/world.h", clients__ctl__a_cc="")), 1)
-        self.assertEqual(len(self.layers("tools/tinykv/soak/bank.h", clients__ctl__a_cc="")), 1)
-
-    def test_only_tests_and_graders_include_what_tests_share(self) -> None:
-        self.assertEqual(self.layers("lsm/a_test_util.h", lsm__a_test_cc=""), [])
-        self.assertEqual(self.layers("lsm/a_test_util.h", graders__a_cc=""), [])
-        self.assertEqual(len(self.layers("lsm/a_test_util.h", lsm__a_cc="")), 1)
-
-    def test_the_course_includes_nothing_that_handouts_lack(self) -> None:
-        for name in ("graders__a_cc", "graders__a_test_cc", "project__a_h", "tools__a_cc"):
-            (finding,) = self.layers("database/undo/plan.h", **{name: ""})
-            self.assertIn("hand-outs lack database/", finding)
-        self.assertEqual(self.layers("database/undo/plan.h", tests__a_cc=""), [])
-
-    def test_a_folder_that_is_no_layer_is_named(self) -> None:
-        self.assertIn("not a layer", self.layers("lsm/db.h", misc__a_cc="")[0])
+    def test_includes_respect_the_layers(self) -> None:
+        for included, allowed, refused, reason in INCLUDES:
+            for path in (*allowed.split(), *refused.split()):
+                with self.subTest(path, included=included):
+                    source = rules.Source(PurePosixPath(path), f'#include "{included}"\n')
+                    found = list(rules.layered_includes(self.root, [source]))
+                    self.assertEqual(len(found), path in refused.split())
+                    self.assertTrue(all(reason in finding for finding in found), found)
 
     def test_includes_are_paths_from_the_root(self) -> None:
         (finding,) = self.findings(
