@@ -40,8 +40,6 @@ MAY_SKIP = (
     "tests.tools.soak.test_network.",
     "tests.tools.soak.test_run.",
     "tests.tools.test_machine.",
-    # The reference of tinykv-ctl has the layout that CLI11 gives it on Debian 12.
-    "tests.manual.tests.test_references.",
 )
 
 COSTLIEST_SHOWN = 10
