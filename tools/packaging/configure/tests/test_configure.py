@@ -10,7 +10,7 @@ import shutil
 import tomllib
 from functools import partial
 
-from tools.packaging.configure.command import command
+from tests.tools.helpers import run_tinykv
 from tools.packaging.package.tests.test_deployment import (
     PACKAGING,
     PROGRAMS,
@@ -18,7 +18,6 @@ from tools.packaging.package.tests.test_deployment import (
     needs_build,
 )
 from tinykv.console import Failure
-from tinykv.flags import Parser
 from tinykv.ports import free_ports
 from tinykv.process import capture
 
@@ -29,9 +28,7 @@ class ConfigureTest(ServersTest):
         self.folder = self.root / "ann's cluster"
 
     def configure(self, words=""):
-        with contextlib.redirect_stdout(io.StringIO()) as output:
-            command(self.workspace, Parser(), ["--dir", str(self.folder), *words.split()])
-        return output.getvalue()
+        return run_tinykv(self.workspace, "configure", "--dir", self.folder, *words.split())
 
     def contents(self):
         files = [path for path in self.folder.rglob("*") if path.is_file()]

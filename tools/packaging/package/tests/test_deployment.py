@@ -153,11 +153,7 @@ class UnitsTest(ServersTest):
             words = re.findall(rf"(?m)^ExecStart=/usr/bin/tinykv-{role} (.*)", unit)[0].split()
             self.start(PROGRAMS[program], words)
 
-    def test_they_serve_transactions(self) -> None:
-        self.start_units("tinykv-server")
-        self.wait_until_none(lambda: self.problems_of_put("127.0.0.1:20160"))
-
-    def test_the_backups_of_systemd_and_kubernetes_follow_them(self) -> None:
+    def test_they_serve_and_the_backups_of_systemd_and_kubernetes_follow_them(self) -> None:
         self.start_units("tinykv-server")
         self.wait_until_none(lambda: self.problems_of_put("127.0.0.1:20160"))
         unit = (PACKAGING / "debian/tinykv-server.tinykv-backup.service").read_text()
