@@ -59,6 +59,7 @@ class Aggregation final : public Producer {
   // is a result of Evaluate(), too. Errors: those of AddToSum().
   absl::Status Update(tipb::ExprType type, const Column& arguments, size_t row,
                       Aggregate& aggregate);
+  size_t bytes() const override { return bytes_; }
 
   const std::vector<Expression> keys_;
   const std::vector<AggregateFunction> functions_;

@@ -5,6 +5,7 @@
 #include <numeric>
 #include <utility>
 
+#include "common/base/read_budget.h"
 #include "common/base/status.h"
 #include "stage4-txn/coprocessor/aggregation.h"
 #include "stage4-txn/coprocessor/filter.h"
@@ -66,7 +67,8 @@ absl::Status Pipeline::Add(const Batch& batch) {
   Rows rows(batch.rows);
   std::iota(rows.begin(), rows.end(), 0);
   TKV_RETURN_IF_ERROR(Filter(conditions_, batch, evaluation_, rows));
-  return rows.empty() ? absl::OkStatus() : producer_->Add(batch, rows, evaluation_);
+  if (!rows.empty()) TKV_RETURN_IF_ERROR(producer_->Add(batch, rows, evaluation_));
+  return ReadBudget::Keep(producer_->bytes());
 }
 
 absl::StatusOr<tipb::SelectResponse> Pipeline::Finish() {

@@ -32,6 +32,9 @@ class Producer {
 
   // Returns whether more rows would change nothing.
   virtual bool is_done() const { return false; }
+
+  // Returns how many bytes the producer keeps. The store reserves that much memory for the query.
+  virtual size_t bytes() const { return 0; }
 };
 
 }  // namespace tinykv::sql

@@ -38,6 +38,7 @@ class TopN final : public Producer {
 
   // Returns whether `left` must come before `right` in the result. Reads only TopRow::order.
   bool IsBefore(const TopRow& left, const TopRow& right) const;
+  size_t bytes() const override { return bytes_; }
 
   const std::vector<OrderItem> orders_;
   const uint64_t limit_;
