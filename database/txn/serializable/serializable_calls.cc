@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/base/key_codec.h"
+#include "common/base/read_budget.h"
 #include "common/base/status.h"
 #include "common/client/key_at_bound.h"
 #include "common/storage/region_error.h"
@@ -15,6 +16,12 @@ namespace tinykv::txn {
 namespace {
 
 constexpr int kRangesOfCheckMax = 4096;
+
+// A prewrite cannot move to the pool for long reads. If its check gets long, the client takes over.
+class BudgetInCommit final : public ReadBudget {
+  absl::Status CheckExtension() override { return Unavailable("the check is too long"); }
+  absl::Status Reserve(size_t /*bytes*/) override { return absl::OkStatus(); }
+};
 
 absl::Status CheckRangesOf(const kvextpb::RangesRequest& request) {
   if (request.ranges().empty() || request.ranges_size() > kRangesOfCheckMax) {
@@ -108,6 +115,9 @@ SerializableCalls::Answer SerializableCalls::Check(kvextpb::RangesRequest reques
   }
   TKV_CO_RETURN_IF_ERROR(history);
   reader = WithoutPassedLocks(std::move(reader), request.context(), until);
+  BudgetInCommit in_commit;
+  ReadBudget* const of_call = ReadBudget::Current();
+  const ReadBudget::Scope scope(of_call != nullptr ? of_call : &in_commit);
   TKV_CO_ASSIGN_OR_RETURN(response, FindChangedRead(*reader, request));
   if (response.resume_key().empty()) response.set_resume_key(rest);
   co_return response;

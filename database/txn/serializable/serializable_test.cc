@@ -108,6 +108,22 @@ TEST_P(LibraryCalls, AReadProtectsExactlyWhatItHasCovered) {
   EXPECT_EQ(ProtectedBy([](auto& txn) { return txn.DeleteRange("a", "d").ok(); }), "abc");
 }
 
+// The store needs a seek to pass the old version of each key, which is too much work for a commit.
+TEST_P(LibraryCalls, ALongCheckStillFindsAChangeAtItsEnd) {
+  for (const char* value : {"1", "2"}) {
+    blocking::Transaction fill = Begin();
+    for (int row = 1000; row < 3000; ++row) fill.Put(Concat("d", row), value);
+    ASSERT_EQ(CommitNext(), absl::OkStatus());
+  }
+  for (const bool is_changed : {false, true}) {
+    blocking::Transaction txn = Begin();
+    EXPECT_EQ(txn.Scan("d", "e").value().size(), 2000U);
+    EXPECT_EQ(Write(is_changed ? "d2999" : "f"), absl::OkStatus());
+    txn.Put("e", "sum");
+    EXPECT_EQ(CommitNext().code(), is_changed ? absl::StatusCode::kAborted : absl::StatusCode::kOk);
+  }
+}
+
 TEST_P(LibraryCalls, ReadersShareAKeyButLocksDoNot) {
   for (const bool locks : {false, true}) {
     for (const char* own : {"a", "y"}) {
