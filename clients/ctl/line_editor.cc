@@ -6,6 +6,7 @@
 #include <clocale>
 #include <cstdio>
 #include <cstdlib>
+#include <memory>
 #include <string_view>
 #include <utility>
 
@@ -15,13 +16,6 @@ namespace tinykv::ctl {
 namespace {
 
 constexpr int kHistoryLinesMax = 1000;
-
-struct EditLineEnd {
-  void operator()(EditLine* editor) const { el_end(editor); }
-};
-struct HistoryEnd {
-  void operator()(History* history) const { history_end(history); }
-};
 
 // Returns the longest common prefix of `words`. REQUIRES: !words.empty().
 std::string CommonPrefix(const std::vector<std::string>& words) {
@@ -33,25 +27,30 @@ std::string CommonPrefix(const std::vector<std::string>& words) {
   return prefix;
 }
 
-}  // namespace
+// Returns "" if neither variable is set. The history is then not saved.
+std::string DefaultHistoryPath() {
+  const char* state_home = std::getenv("XDG_STATE_HOME");
+  if (state_home != nullptr && *state_home != '\0') return Concat(state_home, "/tinykv_history");
+  const char* home = std::getenv("HOME");
+  if (home != nullptr && *home != '\0') return Concat(home, "/.tinykv_history");
+  return "";
+}
 
-struct LineEditor::State {
-  explicit State(LineEditorOptions o) : options(std::move(o)) {}
-
-  // Returns the State, which libedit stores as the client data of `editor`.
-  static State& Of(EditLine* editor) {
+struct LineEditor {
+  // Returns the LineEditor, which libedit stores as the client data of `editor`.
+  static LineEditor& Of(EditLine* editor) {
     void* data = nullptr;
     el_get(editor, EL_CLIENTDATA, &data);
-    return *static_cast<State*>(data);
+    return *static_cast<LineEditor*>(data);
   }
 
-  static char* Prompt(EditLine* editor) { return Of(editor).options.prompt.data(); }
+  static char* Prompt(EditLine* editor) { return Of(editor).prompt.data(); }
 
   static unsigned char Complete(EditLine* editor, int /*key*/) {
     const LineInfo* line = el_line(editor);
     const std::string_view typed(line->buffer, line->cursor - line->buffer);
     std::vector<std::string> matches;
-    for (const std::string& word : Of(editor).options.words) {
+    for (const std::string& word : Of(editor).words) {
       if (word.starts_with(typed)) matches.push_back(word);
     }
     if (matches.empty()) return CC_REFRESH_BEEP;
@@ -67,29 +66,50 @@ struct LineEditor::State {
     return CC_REDISPLAY;
   }
 
-  LineEditorOptions options;
-  std::unique_ptr<History, HistoryEnd> history;
-  std::unique_ptr<EditLine, EditLineEnd> editor;
+  std::optional<std::string> Next() {
+    int length = 0;
+    const char* text = el_gets(terminal.get(), &length);
+    if (text == nullptr || length <= 0) {
+      std::fputc('\n', stdout);  // The prompt of the shell then starts on a new line.
+      return std::nullopt;
+    }
+    std::string line(text, length);
+    while (line.ends_with('\n') || line.ends_with('\r')) line.pop_back();
+    if (!line.empty()) {
+      HistEvent event;
+      ::history(history.get(), &event, H_ENTER, line.c_str());
+      // Save after every line, because a signal may end the session.
+      ::history(history.get(), &event, H_SAVE, history_path.c_str());
+    }
+    return line;
+  }
+
+  std::string prompt;
+  std::vector<std::string> words;
+  std::string history_path = DefaultHistoryPath();
+  std::unique_ptr<History, void (*)(History*)> history = {history_init(), history_end};
+  std::unique_ptr<EditLine, void (*)(EditLine*)> terminal = {
+      el_init("tinykv-ctl", stdin, stdout, stderr), el_end};
 };
 
-LineEditor::LineEditor(LineEditorOptions options)
-    : state_(std::make_unique<State>(std::move(options))) {
+}  // namespace
+
+LineSource EditedLines(std::string prompt, std::vector<std::string> words) {
   std::setlocale(LC_CTYPE, "");  // Otherwise libedit would treat each byte of UTF-8 as a character.
-  state_->history.reset(history_init());
-  state_->editor.reset(el_init("tinykv-ctl", stdin, stdout, stderr));
-  History* history = state_->history.get();
+  const auto state = std::make_shared<LineEditor>(LineEditor{std::move(prompt), std::move(words)});
+  History* history = state->history.get();
   HistEvent event;
   ::history(history, &event, H_SETSIZE, kHistoryLinesMax);
   ::history(history, &event, H_SETUNIQUE, 1);
   // Ignore errors, because the file may not exist yet.
-  ::history(history, &event, H_LOAD, state_->options.history_path.c_str());
+  ::history(history, &event, H_LOAD, state->history_path.c_str());
 
-  EditLine* editor = state_->editor.get();
-  el_set(editor, EL_CLIENTDATA, state_.get());
-  el_set(editor, EL_PROMPT, &State::Prompt);
+  EditLine* editor = state->terminal.get();
+  el_set(editor, EL_CLIENTDATA, state.get());
+  el_set(editor, EL_PROMPT, &LineEditor::Prompt);
   el_set(editor, EL_EDITOR, "emacs");
   el_set(editor, EL_HIST, &::history, history);
-  el_set(editor, EL_ADDFN, "complete-word", "Complete the first word", &State::Complete);
+  el_set(editor, EL_ADDFN, "complete-word", "Complete the first word", &LineEditor::Complete);
   el_set(editor, EL_BIND, "^I", "complete-word", nullptr);
   el_set(editor, EL_BIND, "^R", "em-inc-search-prev", nullptr);
   // During editing (mode "-d"), Ctrl-C is an ordinary key. While a command runs, it ends the
@@ -97,34 +117,7 @@ LineEditor::LineEditor(LineEditorOptions options)
   el_set(editor, EL_SETTY, "-d", "-isig", nullptr);
   el_set(editor, EL_BIND, "^C", "em-kill-line", nullptr);
   el_source(editor, nullptr);  // reads ~/.editrc
-}
-
-LineEditor::~LineEditor() = default;
-
-std::optional<std::string> LineEditor::Next() {
-  int length = 0;
-  const char* text = el_gets(state_->editor.get(), &length);
-  if (text == nullptr || length <= 0) {
-    std::fputc('\n', stdout);  // The prompt of the shell then starts on a new line.
-    return std::nullopt;
-  }
-  std::string line(text, length);
-  while (line.ends_with('\n') || line.ends_with('\r')) line.pop_back();
-  if (!line.empty()) {
-    HistEvent event;
-    ::history(state_->history.get(), &event, H_ENTER, line.c_str());
-    // Save after every line, because a signal may end the session.
-    ::history(state_->history.get(), &event, H_SAVE, state_->options.history_path.c_str());
-  }
-  return line;
-}
-
-std::string DefaultHistoryPath() {
-  const char* state_home = std::getenv("XDG_STATE_HOME");
-  if (state_home != nullptr && *state_home != '\0') return Concat(state_home, "/tinykv_history");
-  const char* home = std::getenv("HOME");
-  if (home != nullptr && *home != '\0') return Concat(home, "/.tinykv_history");
-  return "";
+  return [state] { return state->Next(); };
 }
 
 }  // namespace tinykv::ctl

@@ -208,19 +208,14 @@ bool IsUtf8Terminal() {
 }
 
 ExitCode RunSession(Session& session) {
-  if (!isatty(STDIN_FILENO)) {
-    session.in = nullptr;
-    return RunRepl(session, LinesOf(std::cin));
-  }
+  session.in = nullptr;
+  if (!isatty(STDIN_FILENO)) return RunRepl(session, LinesOf(std::cin));
   const std::string& address = session.options.address;
   const bool is_cluster = address.find(',') != std::string::npos;
   std::cout << (is_cluster ? "Stores " : "Store ") << address
             << ". Type help for the commands, Ctrl-D to end.\n";
-  session.in = nullptr;
-  LineEditor editor({.prompt = is_cluster ? "tinykv> " : Concat(address, "> "),
-                     .words = ReplWords(session.additions),
-                     .history_path = DefaultHistoryPath()});
-  RunRepl(session, [&] { return editor.Next(); });
+  const std::string prompt = is_cluster ? "tinykv> " : Concat(address, "> ");
+  RunRepl(session, EditedLines(prompt, ReplWords(session.additions)));
   return ExitCode::kOk;  // The user has already seen the errors.
 }
 

@@ -145,9 +145,7 @@ ExitCode RunTxnSession(Session& session, const Arguments& arguments) {
   TxnSession txn(session, **database, is_script);
   if (is_script) return txn.Run(LinesOf(*session.in));
   session.out << "Write begin to begin a transaction, help for the commands, Ctrl-D to end.\n";
-  LineEditor editor(
-      {.prompt = "txn> ", .words = txn.Words(), .history_path = DefaultHistoryPath()});
-  txn.Run([&] { return editor.Next(); });
+  txn.Run(EditedLines("txn> ", txn.Words()));
   return ExitCode::kOk;  // The user has already seen the errors.
 }
 
