@@ -47,7 +47,7 @@ ExitCode RunWatch(Session& session, const Arguments& arguments);
 
 // ---- txn_session.cc ----
 
-// Starts an interactive session (txn_session.h), which ignores --json.
+// Starts an interactive session, which ignores --json.
 ExitCode RunTxnSession(Session& session, const Arguments& arguments);
 
 // ---- record_commands.cc: the records of transactions ----
