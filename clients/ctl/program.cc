@@ -121,8 +121,6 @@ void AddGlobalOptions(CLI::App& app, GlobalOptions& options) {
   app.add_flag("--utf8", options.utf8, "Print readable UTF-8 as it is, as on a terminal");
 }
 
-int Exit(ExitCode code) { return static_cast<int>(code); }
-
 // Returns the addresses of the stores, separated by commas, or nullopt if no store has an address
 // yet. `text` is the content of the cluster.json at `path`.
 absl::StatusOr<std::optional<std::string>> AddressesIn(const std::string& path,
@@ -219,28 +217,22 @@ ExitCode RunSession(Session& session) {
   return ExitCode::kOk;  // The user has already seen the errors.
 }
 
-ExitCode Run(const GlobalOptions& options, const Arguments& arguments, const Additions& additions) {
-  auto client_options = ClientOptionsOf(options);
-  CommandDeadline deadline(SystemClock(), client_options.value_or(ClientOptions()).deadline,
-                           options.deadline.has_value(), std::cerr);
-  if (client_options.ok()) {
-    // A command chooses between raw keys and transactions by what its address answers.
-    client_options->accepts_scheduler = false;
-    client_options->cluster = std::make_shared<ClusterBinding>();
-    client_options->time_limit = &deadline.limit();
-    client_options->on_attempt = [&deadline](const std::string&, const absl::Status& status) {
-      deadline.NoteAttempt(status);
-    };
-  }
-  const auto client =
-      client_options.ok() ? RawClient::Open(*client_options) : client_options.status();
-  if (!client.ok()) {
-    std::cerr << "tinykv-ctl: " << MessageOf(client.status()) << '\n';
-    return ExitCode::kError;
-  }
+absl::StatusOr<ExitCode> Run(const GlobalOptions& options, const Arguments& arguments,
+                             const Additions& additions) {
+  TKV_ASSIGN_OR_RETURN(ClientOptions client_options, ClientOptionsOf(options));
+  CommandDeadline deadline(SystemClock(), client_options.deadline, options.deadline.has_value(),
+                           std::cerr);
+  // A command chooses between raw keys and transactions by what its address answers.
+  client_options.accepts_scheduler = false;
+  client_options.cluster = std::make_shared<ClusterBinding>();
+  client_options.time_limit = &deadline.limit();
+  client_options.on_attempt = [&deadline](const std::string&, const absl::Status& status) {
+    deadline.NoteAttempt(status);
+  };
+  TKV_ASSIGN_OR_RETURN(const auto client, RawClient::Open(client_options));
   Session session{.additions = additions,
-                  .client = **client,
-                  .options = *client_options,
+                  .client = *client,
+                  .options = client_options,
                   .clock = SystemClock(),
                   .deadline = deadline,
                   .out = std::cout,
@@ -262,7 +254,7 @@ void PrintHelpOfCommands(const CLI::App& group, const std::string& words) {
   }
 }
 
-int Main(int argc, char** argv, const Additions& additions) {
+absl::StatusOr<ExitCode> Main(int argc, char** argv, const Additions& additions) {
   CLI::App app(kDescription);
   // Allow --json after the command, too.
   app.fallthrough();
@@ -282,26 +274,23 @@ int Main(int argc, char** argv, const Additions& additions) {
     app.parse(argc, argv);
   } catch (const CLI::CallForHelp&) {
     std::cout << app.help();
-    return Exit(ExitCode::kOk);
+    return ExitCode::kOk;
   } catch (const CLI::CallForVersion& version) {
     std::cout << version.what() << '\n';
-    return Exit(ExitCode::kOk);
+    return ExitCode::kOk;
   } catch (const CLI::ParseError& error) {
     const std::string guess = SuggestionFor(app, app.remaining(/*recurse=*/true));
-    std::cerr << "tinykv-ctl: " << error.what()
-              << (guess.empty() ? "; see tinykv-ctl --help" : guess) << '\n';
-    return Exit(ExitCode::kError);
+    return InvalidArgument(error.what(), guess.empty() ? "; see tinykv-ctl --help" : guess);
   }
   if (help->parsed()) {
     std::cout << whole_help;
     if (wants_all_help) PrintHelpOfCommands(app, "tinykv-ctl");
-    return Exit(ExitCode::kOk);
+    return ExitCode::kOk;
   }
   if (!app.get_subcommands().empty() && arguments.run == nullptr) {
-    std::cerr << "tinykv-ctl: " << MissingCommandText(app) << "; see tinykv-ctl --help\n";
-    return Exit(ExitCode::kError);
+    return InvalidArgument(MissingCommandText(app), "; see tinykv-ctl --help");
   }
-  return Exit(Run(options, arguments, additions));
+  return Run(options, arguments, additions);
 }
 
 // Each attempt of a call fails for the same reason, so this prints a reason only once.
@@ -327,15 +316,15 @@ int RunProgram(int argc, char** argv, const Additions& additions) {
   PrepareThreads();
   // Keep gRPC running until the process ends. After a large request, its shutdown can take 10 s.
   grpc_init();
-  const int code = Main(argc, argv, additions);
+  const absl::StatusOr<ExitCode> code = Main(argc, argv, additions);
+  if (!code.ok()) std::cerr << "tinykv-ctl: " << MessageOf(code.status()) << '\n';
   absl::Status status;
   if (!std::cout) status = DataLoss("standard output could not be written to its end");
   if (!std::cout.flush()) status.Update(ErrnoStatus("write", "standard output", errno));
   // std::cin takes an error for the end of the input.
   if (std::ferror(stdin) != 0) status = DataLoss("standard input could not be read to its end");
-  if (status.ok()) return code;
-  std::cerr << "tinykv-ctl: " << MessageOf(status) << '\n';
-  return Exit(ExitCode::kError);
+  if (!status.ok()) std::cerr << "tinykv-ctl: " << MessageOf(status) << '\n';
+  return static_cast<int>(status.ok() && code.ok() ? *code : ExitCode::kError);
 }
 
 }  // namespace tinykv::ctl
