@@ -161,7 +161,7 @@ void AddFourCommands(CLI::App& app, Arguments& arguments, Arguments::Access acce
     AddMoment(command, "--at", "Read the data as it was at this time", arguments);
   };
 
-  CLI::App* get = add("get", "Print the value of a key", &RunGet);
+  CLI::App* get = add("get", "Print the value of a key", &Checked<RunGet>);
   get->add_option("KEY", arguments.key)->required()->type_name("");
   get->add_option("--value-file", arguments.value_file,
                   "Write the value there, byte by byte; - for standard output")
@@ -169,7 +169,7 @@ void AddFourCommands(CLI::App& app, Arguments& arguments, Arguments::Access acce
       ->type_name("FILE");
   add_read_options(*get);
 
-  CLI::App* put = add("put", "Set the value of a key", &RunPut);
+  CLI::App* put = add("put", "Set the value of a key", &Checked<RunPut>);
   put->add_option("KEY", arguments.key)->required()->type_name("");
   CLI::Option* value =
       put->add_option("VALUE", arguments.value,
@@ -185,14 +185,14 @@ void AddFourCommands(CLI::App& app, Arguments& arguments, Arguments::Access acce
       ->excludes(AddExpectedValue(*put, arguments));
   if (access != Arguments::Access::kTransactions) AddTtl(*put, arguments);
 
-  CLI::App* del = add("delete", "Remove a key, or a range of keys", &RunDelete);
+  CLI::App* del = add("delete", "Remove a key, or a range of keys", &Checked<RunDelete>);
   del->add_option("KEY", arguments.key)->required()->type_name("");
   AddRange(*del, "KEY", arguments);
   AddExpectedValue(*del, arguments)->excludes("--end", "--prefix");
   del->get_option("--end")->check(
       [](const std::string& end) { return end.empty() ? "the key is empty" : ""; });
 
-  CLI::App* scan = add("scan", "List keys and values in order", &RunScan);
+  CLI::App* scan = add("scan", "List keys and values in order", &Checked<RunScan>);
   scan->add_option("START", arguments.start, "The first key; without it, the first of all")
       ->type_name("");
   AddRange(*scan, "START", arguments);
@@ -219,8 +219,8 @@ void AddKeyCommands(CLI::App& app, Arguments& arguments) {
   using Access = Arguments::Access;
   AddFourCommands(app, arguments, Access::kAny);
 
-  CLI::App* ttl =
-      AddDataCommand(app, "ttl", "Print the seconds until a raw key expires", arguments, &RunTtl);
+  CLI::App* ttl = AddDataCommand(app, "ttl", "Print the seconds until a raw key expires", arguments,
+                                 &Checked<RunTtl>);
   ttl->add_option("KEY", arguments.key)->required()->type_name("");
   AddColumnFamily(*ttl, arguments);
   AddLiteral(*ttl, arguments);

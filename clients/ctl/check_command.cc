@@ -77,12 +77,11 @@ void PrintCheckAsText(Session& session, const StoreCheck& check) {
 
 }  // namespace
 
-ExitCode RunCheck(Session& session, const Arguments& /*arguments*/) {
-  const auto cluster = ReadClusterStatus(session.options);
-  if (!cluster.ok()) return session.Fail(cluster.status());
+absl::StatusOr<ExitCode> RunCheck(Session& session, const Arguments& /*arguments*/) {
+  TKV_ASSIGN_OR_RETURN(const auto cluster, ReadClusterStatus(session.options));
   session.deadline.BeginJob();
   std::vector<StoreCheck> checks;
-  for (const StoreCondition& store : cluster->stores) {
+  for (const StoreCondition& store : cluster.stores) {
     checks.push_back({store, absl::StatusOr<kvrpcpb::CheckResponse>()});
     if (absl::IsDeadlineExceeded(store.error) || absl::IsUnavailable(store.error)) {
       checks.back().answer = store.error;  // Do not wait for it again.

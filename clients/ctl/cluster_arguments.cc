@@ -116,7 +116,7 @@ void AddTransferCommands(CLI::App& app, Arguments& arguments) {
 void AddClusterCommands(CLI::App& app, Arguments& arguments) {
   arguments.find_stores = &FindStoresOfScheduler;
   CLI::App* cluster =
-      AddCommand(app, "cluster", "Show the state of each store", arguments, &RunCluster);
+      AddCommand(app, "cluster", "Show the state of each store", arguments, &Checked<RunCluster>);
   cluster->footer(
       "Asks the given stores, and those that they name. The columns for each region of a store:\n"
       "  role     leader, follower or candidate (in an election)\n"
@@ -131,7 +131,7 @@ void AddClusterCommands(CLI::App& app, Arguments& arguments) {
       "1; 2 an error.");
 
   CLI::App* check = AddCommand(app, "check", "Verify the checksums of all tables on all stores",
-                               arguments, &RunCheck);
+                               arguments, &Checked<RunCheck>);
   check->footer(
       "All stores read their tables at full speed, and the command waits for them. A store "
       "repairs\n"
@@ -154,7 +154,7 @@ void AddClusterCommands(CLI::App& app, Arguments& arguments) {
 
 void AddRegionCommands(CLI::App& app, Arguments& arguments) {
   CLI::App* list = AddCommand(app, "list", "Draw the key space, one line for each region",
-                              arguments, &RunRegionList);
+                              arguments, &Checked<RunRegionList>);
   list->footer(
       "The columns:\n"
       "  keys     the first key of the region, and the first key after it\n"
@@ -166,7 +166,7 @@ void AddRegionCommands(CLI::App& app, Arguments& arguments) {
       "Exit status: 0 if every key has a region with a leader and all peers, else 1; 2 an error.");
 
   CLI::App* show = AddCommand(app, "show", "Show a region and the state of each of its peers",
-                              arguments, &RunRegionShow);
+                              arguments, &Checked<RunRegionShow>);
   CLI::Option_group* which = show->add_option_group("which region");
   which->require_option(1);
   which->add_option("ID", arguments.region_id, "The region; region list shows all")->type_name("");

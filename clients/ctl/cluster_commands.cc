@@ -113,21 +113,20 @@ void PrintObjects(Session& session, const ClusterStatus& cluster) {
 
 }  // namespace
 
-ExitCode RunCluster(Session& session, const Arguments& /*arguments*/) {
-  const auto cluster = ReadClusterStatus(session.options);
-  if (!cluster.ok()) return session.Fail(cluster.status());
+absl::StatusOr<ExitCode> RunCluster(Session& session, const Arguments& /*arguments*/) {
+  TKV_ASSIGN_OR_RETURN(const auto cluster, ReadClusterStatus(session.options));
   if (session.json) {
-    PrintObjects(session, *cluster);
+    PrintObjects(session, cluster);
   } else {
-    PrintText(session, *cluster);
-    for (const StoreCondition& store : cluster->stores) {
+    PrintText(session, cluster);
+    for (const StoreCondition& store : cluster.stores) {
       const std::string advice = AdviceOnTls(store.error);
       if (!advice.empty()) session.err << "tinykv-ctl: " << store.address << ": " << advice << '\n';
     }
   }
-  NoteGroupOfScheduler(session, *cluster);
-  if (!cluster->IsWhole()) return ExitCode::kNotFound;
-  const absl::Status scheduler = CheckScheduler(session, *cluster);
+  NoteGroupOfScheduler(session, cluster);
+  if (!cluster.IsWhole()) return ExitCode::kNotFound;
+  const absl::Status scheduler = CheckScheduler(session, cluster);
   if (!scheduler.ok()) session.err << "tinykv-ctl: " << MessageOf(scheduler) << '\n';
   return scheduler.ok() ? ExitCode::kOk : ExitCode::kNotFound;
 }

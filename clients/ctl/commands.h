@@ -12,29 +12,40 @@
 
 namespace tinykv::ctl {
 
+// Runs a command that returns an absl::Status or an absl::StatusOr<ExitCode>, and prints its error.
+template <auto kCommand>
+ExitCode Checked(Session& session, const Arguments& arguments) {
+  const auto result = kCommand(session, arguments);
+  if constexpr (requires { result.value(); }) {
+    return result.ok() ? *result : session.Fail(result.status());
+  } else {
+    return result.ok() ? ExitCode::kOk : session.Fail(result);
+  }
+}
+
 // ---- key_commands.cc: one key or a short range ----
 
 // Prints {"key":"a","found":true,"value":"1"}. With --value-file, "value" is omitted. If the key
 // does not exist, prints "found":false without a "value" and returns kNotFound.
-ExitCode RunGet(Session& session, const Arguments& arguments);
+absl::StatusOr<ExitCode> RunGet(Session& session, const Arguments& arguments);
 
 // These commands print {"key":"a","committed":"466857811845120001"}, with the commit timestamp.
 // If the key does not have the expected value, they print {"key":"a","ok":false,"value":"1"},
 // without "value" if the key does not exist, and return kNotFound.
 // With a range, delete prints {"deleted":3,"ok":true}.
-ExitCode RunPut(Session& session, const Arguments& arguments);
-ExitCode RunDelete(Session& session, const Arguments& arguments);
+absl::StatusOr<ExitCode> RunPut(Session& session, const Arguments& arguments);
+absl::StatusOr<ExitCode> RunDelete(Session& session, const Arguments& arguments);
 
 // The three commands above also print the column family of raw keys, as in
 //   {"key":"a","cf":"default","found":true,"value":"1"}
 //   {"key":"a","cf":"default","ok":true}
 
 // Prints {"key":"a","value":"1"} for each pair. Returns kOk even if there are no pairs.
-ExitCode RunScan(Session& session, const Arguments& arguments);
+absl::StatusOr<ExitCode> RunScan(Session& session, const Arguments& arguments);
 
 // Prints {"key":"a","found":true,"ttl_seconds":30}. 0 means that the key never expires. Returns
 // kNotFound if the key does not exist.
-ExitCode RunTtl(Session& session, const Arguments& arguments);
+absl::StatusOr<ExitCode> RunTtl(Session& session, const Arguments& arguments);
 
 // ---- watch_command.cc ----
 
@@ -43,7 +54,7 @@ ExitCode RunTtl(Session& session, const Arguments& arguments);
 //   {"timestamp":"466857811845120001","key":"a","value":"1"}
 // After some changes, and once a second, it prints up to which timestamp the output is complete:
 //   {"complete":"466857811845120007"}
-ExitCode RunWatch(Session& session, const Arguments& arguments);
+absl::Status RunWatch(Session& session, const Arguments& arguments);
 
 // ---- txn_session.cc ----
 
@@ -55,12 +66,12 @@ ExitCode RunTxnSession(Session& session, const Arguments& arguments);
 // Shows the lock and the write records of a key, the newest one first. With --json, prints:
 //   {"record":"lock","primary":"a","ttl_ms":3000,"kind":"put","start":"4668…","value":"1"}
 //   {"record":"write","timestamp":"4668…","kind":"put","start":"4668…","value":"1"}
-ExitCode RunMvcc(Session& session, const Arguments& arguments);
+absl::Status RunMvcc(Session& session, const Arguments& arguments);
 
 // Shows locks, and the states of their transactions: "running", "expired", "rolled back", or
 // "committed at 18:03:15.123". With --json, prints:
 //   {"key":"a","kind":"put","start":"4668…","ttl_ms":3000,"primary":"a","transaction":"running"}
-ExitCode RunLocks(Session& session, const Arguments& arguments);
+absl::Status RunLocks(Session& session, const Arguments& arguments);
 
 // ---- sql_commands.cc ----
 
@@ -70,7 +81,7 @@ ExitCode RunLocks(Session& session, const Arguments& arguments);
 //   {"index":"by_item","columns":["item"],"unique":false,"ready":true}
 //   {"region":2,"leader":1,"stores":[1,4,5],"contains":["index by_item","rows"]}
 //   {"key":"t\\x80…","values":{"id":1,"item":"pen"}}
-ExitCode RunTable(Session& session, const Arguments& arguments);
+absl::Status RunTable(Session& session, const Arguments& arguments);
 
 // ---- transfer_commands.cc: whole files of keys and values (text_format.h) ----
 //
@@ -106,7 +117,7 @@ ExitCode DumpPages(Session& session, const Arguments& arguments,
 //    "first_index":1,"last_index":9,"committed":9,"applied":9,"lag":0}
 // Then it prints one object for each region. "leader" is 0 if no store leads the region:
 //   {"region":1,"leader":3,"term":2}
-ExitCode RunCluster(Session& session, const Arguments& arguments);
+absl::StatusOr<ExitCode> RunCluster(Session& session, const Arguments& arguments);
 
 // Makes a backup of the region on the disk of its leader. Prints:
 //   {"store":2,"directory":"DATA/backups/monday","applied":1234,"bytes":5678}
@@ -119,7 +130,7 @@ ExitCode RunBackup(Session& session, const Arguments& arguments);
 //   {"store":1,"address":"127.0.0.1:20161","checked":true,"bytes":5678,
 //    "damaged":[{"file":"kv/000012.sst","what":"offset 0: …","repaired":false}]}
 //   {"store":2,"address":"127.0.0.1:20162","checked":false,"error":"…","code":"UNAVAILABLE"}
-ExitCode RunCheck(Session& session, const Arguments& arguments);
+absl::StatusOr<ExitCode> RunCheck(Session& session, const Arguments& arguments);
 
 // ---- region_show.cc ----
 
@@ -130,7 +141,7 @@ ExitCode RunCheck(Session& session, const Arguments& arguments);
 //   {"store":2,"address":"127.0.0.1:20162","peer":5,"trouble":"","role":"leader","term":6,
 //    "first_index":1,"last_index":9,"committed":9,"applied":9,"lag":0}
 //   {"store":3,"address":"127.0.0.1:20163","peer":6,"trouble":"does not answer: …"}
-ExitCode RunRegionShow(Session& session, const Arguments& arguments);
+absl::StatusOr<ExitCode> RunRegionShow(Session& session, const Arguments& arguments);
 
 // ---- region_commands.cc: the regions of a cluster ----
 
@@ -140,7 +151,7 @@ ExitCode RunRegionShow(Session& session, const Arguments& arguments);
 //   {"region":1,"start":"","end":"m","version":2,"conf_ver":3,"leader":2,"peers":[PEER…]}
 // PEER is an object like this:
 //   {"store":3,"missing":false,"lag":0}
-ExitCode RunRegionList(Session& session, const Arguments& arguments);
+absl::StatusOr<ExitCode> RunRegionList(Session& session, const Arguments& arguments);
 
 // These commands change a region. They print {"region":1,"ok":true}.
 ExitCode RunRegionSplit(Session& session, const Arguments& arguments);
@@ -156,8 +167,8 @@ ExitCode RunRegionMove(Session& session, const Arguments& arguments);
 // each store. "reported" is false until the store has sent a report to the current scheduler:
 //   {"store":1000,"address":"127.0.0.1:20161","location":"","state":"up","reported":true,
 //    "regions":3,"leaders":1,"data_bytes":9,"free_bytes":70,"disk_bytes":90,"silent_seconds":2}
-ExitCode RunStoreList(Session& session, const Arguments& arguments);
-ExitCode RunStoreShow(Session& session, const Arguments& arguments);
+absl::Status RunStoreList(Session& session, const Arguments& arguments);
+absl::Status RunStoreShow(Session& session, const Arguments& arguments);
 
 // These commands change the state of a store. They print {"store":1000,"ok":true}.
 ExitCode RunStoreOffline(Session& session, const Arguments& arguments);
@@ -168,21 +179,21 @@ ExitCode RunStoreRemove(Session& session, const Arguments& arguments);
 
 // Shows what the scheduler is changing. With --json, prints one object for each region:
 //   {"region":7,"goal":"add a peer on store 1004"}
-ExitCode RunOperatorList(Session& session, const Arguments& arguments);
+absl::Status RunOperatorList(Session& session, const Arguments& arguments);
 
 // Shows the state of each member of the scheduler. Returns kNotFound if a member does not answer or
 // none leads. With --json, prints objects like these:
 //   {"member":1,"address":"127.0.0.1:2379","trouble":"","role":"leader","term":6,"applied":9,
 //    "lag":0}
 //   {"member":2,"address":"127.0.0.1:2389","trouble":"does not answer: …"}
-ExitCode RunSchedulerMembers(Session& session, const Arguments& arguments);
+absl::StatusOr<ExitCode> RunSchedulerMembers(Session& session, const Arguments& arguments);
 
 // Shows the settings of the cluster, after changing one if the user wants that. Prints
 // {"cluster":1,"replicas":3}.
-ExitCode RunSchedulerConfig(Session& session, const Arguments& arguments);
+absl::Status RunSchedulerConfig(Session& session, const Arguments& arguments);
 
 // Explains a timestamp, by default a new one. Prints:
 //   {"timestamp":"466857811845120001","time":"2026-12-23 18:03:15.123 UTC","counter":1}
-ExitCode RunTso(Session& session, const Arguments& arguments);
+absl::Status RunTso(Session& session, const Arguments& arguments);
 
 }  // namespace tinykv::ctl

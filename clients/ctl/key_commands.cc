@@ -90,24 +90,6 @@ absl::Status PrintValue(Session& session, const Arguments& arguments, Json objec
   return absl::OkStatus();
 }
 
-absl::StatusOr<ExitCode> GetKey(Session& session, const Arguments& arguments) {
-  TKV_ASSIGN_OR_RETURN(const std::string key, BytesOfText(arguments.key, arguments.form()));
-  TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
-  TKV_ASSIGN_OR_RETURN(const std::optional<std::string> value, keys->Get(key));
-  Json object = ObjectOfKey(session, *keys, key);
-  if (value) {
-    TKV_RETURN_IF_ERROR(PrintValue(session, arguments, std::move(object), *value));
-    return ExitCode::kOk;
-  }
-  if (session.json) {
-    object["found"] = false;
-    session.PrintJson(object);
-  } else {
-    session.err << "not found\n";
-  }
-  return ExitCode::kNotFound;
-}
-
 void PrintMismatch(Session& session, const Arguments& arguments, Json object,
                    const std::optional<std::string>& found) {
   if (session.json) {
@@ -153,26 +135,6 @@ absl::StatusOr<ExitCode> WriteKey(Session& session, const Arguments& arguments,
   return ExitCode::kOk;
 }
 
-absl::StatusOr<ExitCode> PrintTtl(Session& session, const Arguments& arguments) {
-  TKV_ASSIGN_OR_RETURN(const std::string key, BytesOfText(arguments.key, arguments.form()));
-  TKV_ASSIGN_OR_RETURN(const ColumnFamily column_family, arguments.column_family());
-  TKV_ASSIGN_OR_RETURN(const auto ttl, session.client.GetTtl(key, column_family));
-  if (session.json) {
-    Json object = {{"key", session.Text(key)}, {"found", ttl.has_value()}};
-    if (ttl) object["ttl_seconds"] = ttl->count();
-    session.PrintJson(object);
-  } else if (ttl) {
-    session.out << (ttl->count() == 0 ? "never" : Concat(ttl->count())) << '\n';
-  } else {
-    session.err << "not found\n";
-  }
-  return ttl ? ExitCode::kOk : ExitCode::kNotFound;
-}
-
-ExitCode CodeOf(Session& session, const absl::StatusOr<ExitCode>& code) {
-  return code.ok() ? *code : session.Fail(code.status());
-}
-
 // Prints one page of a scan. `left` is the number of pairs that the user still wants. Returns false
 // if the page has more, and says so, or if the output has failed.
 bool PrintPage(Session& session, const Arguments& arguments, const std::vector<KeyValue>& page,
@@ -193,21 +155,6 @@ bool PrintPage(Session& session, const Arguments& arguments, const std::vector<K
     session.out << '\n';
   }
   return session.out.good();
-}
-
-absl::Status ScanKeys(Session& session, const Arguments& arguments) {
-  TKV_ASSIGN_OR_RETURN(const KeySpan range, arguments.RangeFrom(arguments.start));
-  TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
-  if (arguments.keys_only) keys->SkipValues();
-  uint64_t left = session.LimitOf(arguments.limit);
-  // Request one more pair than the limit, to find out whether there are more.
-  const auto page_pairs = static_cast<uint32_t>(std::min(left, kPagePairsMax - 1) + 1);
-  TKV_ASSIGN_OR_RETURN(KeyAccess::PageSource next, keys->Scan(range.start, range.end, page_pairs));
-  while (true) {
-    TKV_ASSIGN_OR_RETURN(const std::vector<KeyValue> page, next());
-    if (page.empty() || !PrintPage(session, arguments, page, left)) return absl::OkStatus();
-    session.deadline.BeginJob();
-  }
 }
 
 // Counts the keys of a range, and perhaps deletes them.
@@ -234,41 +181,74 @@ absl::Status VisitRange(Session& session, const Arguments& arguments, bool delet
 ExitCode RunOnRange(Session& session, const Arguments& arguments, bool deletes) {
   uint64_t count = 0;
   absl::Status status = VisitRange(session, arguments, deletes, count);
-  if (!status.ok()) {
-    if (deletes && count > 0)
-      status = Annotate(status, Concat("stopped after deleting ", Counted(count, "key")));
-    return session.Fail(status);
-  }
+  if (deletes && count > 0)
+    status = Annotate(status, Concat("stopped after deleting ", Counted(count, "key")));
   return session.Report(status, deletes ? "deleted" : "count", count,
                         deletes ? Concat("deleted ", Counted(count, "key")) : Concat(count));
 }
 
 }  // namespace
 
-ExitCode RunGet(Session& session, const Arguments& arguments) {
-  return CodeOf(session, GetKey(session, arguments));
+absl::StatusOr<ExitCode> RunGet(Session& session, const Arguments& arguments) {
+  TKV_ASSIGN_OR_RETURN(const std::string key, BytesOfText(arguments.key, arguments.form()));
+  TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
+  TKV_ASSIGN_OR_RETURN(const std::optional<std::string> value, keys->Get(key));
+  Json object = ObjectOfKey(session, *keys, key);
+  if (value) {
+    TKV_RETURN_IF_ERROR(PrintValue(session, arguments, std::move(object), *value));
+    return ExitCode::kOk;
+  }
+  if (session.json) {
+    object["found"] = false;
+    session.PrintJson(object);
+  } else {
+    session.err << "not found\n";
+  }
+  return ExitCode::kNotFound;
 }
 
-ExitCode RunPut(Session& session, const Arguments& arguments) {
-  const auto value = ValueToPut(session, arguments);
+absl::StatusOr<ExitCode> RunPut(Session& session, const Arguments& arguments) {
+  TKV_ASSIGN_OR_RETURN(std::string value, ValueToPut(session, arguments));
   session.deadline.SkipLocalWork();
-  return CodeOf(session, value.ok() ? WriteKey(session, arguments, *value) : value.status());
+  return WriteKey(session, arguments, std::move(value));
 }
 
-ExitCode RunDelete(Session& session, const Arguments& arguments) {
+absl::StatusOr<ExitCode> RunDelete(Session& session, const Arguments& arguments) {
   if (arguments.is_prefix || !arguments.end.empty())
     return RunOnRange(session, arguments, /*deletes=*/true);
-  return CodeOf(session, WriteKey(session, arguments, std::nullopt));
+  return WriteKey(session, arguments, std::nullopt);
 }
 
-ExitCode RunTtl(Session& session, const Arguments& arguments) {
-  return CodeOf(session, PrintTtl(session, arguments));
+absl::StatusOr<ExitCode> RunTtl(Session& session, const Arguments& arguments) {
+  TKV_ASSIGN_OR_RETURN(const std::string key, BytesOfText(arguments.key, arguments.form()));
+  TKV_ASSIGN_OR_RETURN(const ColumnFamily column_family, arguments.column_family());
+  TKV_ASSIGN_OR_RETURN(const auto ttl, session.client.GetTtl(key, column_family));
+  if (session.json) {
+    Json object = {{"key", session.Text(key)}, {"found", ttl.has_value()}};
+    if (ttl) object["ttl_seconds"] = ttl->count();
+    session.PrintJson(object);
+  } else if (ttl) {
+    session.out << (ttl->count() == 0 ? "never" : Concat(ttl->count())) << '\n';
+  } else {
+    session.err << "not found\n";
+  }
+  return ttl ? ExitCode::kOk : ExitCode::kNotFound;
 }
 
-ExitCode RunScan(Session& session, const Arguments& arguments) {
+absl::StatusOr<ExitCode> RunScan(Session& session, const Arguments& arguments) {
   if (arguments.counts) return RunOnRange(session, arguments, /*deletes=*/false);
-  const absl::Status status = ScanKeys(session, arguments);
-  return status.ok() ? ExitCode::kOk : session.Fail(status);
+  TKV_ASSIGN_OR_RETURN(const KeySpan range, arguments.RangeFrom(arguments.start));
+  TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
+  if (arguments.keys_only) keys->SkipValues();
+  uint64_t left = session.LimitOf(arguments.limit);
+  // Request one more pair than the limit, to find out whether there are more.
+  const auto page_pairs = static_cast<uint32_t>(std::min(left, kPagePairsMax - 1) + 1);
+  TKV_ASSIGN_OR_RETURN(KeyAccess::PageSource next, keys->Scan(range.start, range.end, page_pairs));
+  while (true) {
+    TKV_ASSIGN_OR_RETURN(const std::vector<KeyValue> page, next());
+    if (page.empty() || !PrintPage(session, arguments, page, left)) return ExitCode::kOk;
+    session.deadline.BeginJob();
+  }
 }
 
 }  // namespace tinykv::ctl

@@ -6,14 +6,15 @@
 namespace tinykv::ctl {
 
 void AddRecordCommands(CLI::App& app, Arguments& arguments) {
-  CLI::App* mvcc =
-      AddDataCommand(app, "mvcc", "Show the versions and the lock of a key", arguments, &RunMvcc);
+  CLI::App* mvcc = AddDataCommand(app, "mvcc", "Show the versions and the lock of a key", arguments,
+                                  &Checked<RunMvcc>);
   mvcc->add_option("KEY", arguments.key)->required()->type_name("");
   mvcc->add_flag("--raw", arguments.literal, "Read the key without escapes");
   AddLimit(*mvcc, arguments);
 
-  CLI::App* locks = AddDataCommand(
-      app, "locks", "Show the locks of transactions, and how these stand", arguments, &RunLocks);
+  CLI::App* locks =
+      AddDataCommand(app, "locks", "Show the locks of transactions, and how these stand", arguments,
+                     &Checked<RunLocks>);
   AddLimit(*locks, arguments);
   locks->footer(
       "The last column has the state of the transaction, according to its primary key:\n"
@@ -25,8 +26,9 @@ void AddRecordCommands(CLI::App& app, Arguments& arguments) {
   AddMoment(*locks, "--older", "Show only transactions that began at this time or before",
             arguments);
 
-  CLI::App* watch = AddDataCommand(
-      app, "watch", "Print the changes of a range as they are committed", arguments, &RunWatch);
+  CLI::App* watch =
+      AddDataCommand(app, "watch", "Print the changes of a range as they are committed", arguments,
+                     &Checked<RunWatch>);
   watch->add_option("START", arguments.start, "The first key; without it, the first of all")
       ->type_name("");
   AddRange(*watch, "START", arguments);
@@ -40,7 +42,7 @@ void AddRecordCommands(CLI::App& app, Arguments& arguments) {
 
   CLI::App* table = AddDataCommand(
       app, "table", "List the SQL tables, or show the indexes, regions and rows of one", arguments,
-      &RunTable);
+      &Checked<RunTable>);
   CLI::Option* name = table->add_option("NAME", arguments.table, "DATABASE.TABLE")->type_name("");
   table->add_option("--index", arguments.index, "Show the entries of this index")
       ->type_name("NAME")

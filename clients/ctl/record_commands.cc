@@ -132,36 +132,6 @@ std::string ValueText(const std::optional<std::string>& value) {
   return value ? ShortText(*value, kValueColumnsMax) : "";
 }
 
-absl::Status PrintRecords(Session& session, const std::string& key, uint64_t limit) {
-  std::vector<TableRow> rows = {{"record", "time", "kind", "value", "transaction"}};
-  TKV_ASSIGN_OR_RETURN(const auto lock, ReadLock(session.client.Records(), key));
-  if (lock) {
-    TKV_ASSIGN_OR_RETURN(const auto value, ValueOf(session.client.Records(), key, *lock));
-    rows.push_back({"lock", "", NameOf(*lock), ValueText(value),
-                    Concat("began at ", TimeOfDay(lock->start), ", primary key ",
-                           ShortKey(lock->primary, kValueColumnsMax))});
-    Json object = {
-        {"record", "lock"}, {"primary", Escape(lock->primary)}, {"ttl_ms", lock->ttl_ms}};
-    object.update(ObjectOf(*lock, value));
-    if (session.json) session.PrintJson(object);
-  }
-  session.deadline.ForEachCall();  // Each page and each long value needs another call.
-  TKV_ASSIGN_OR_RETURN(std::vector<Write> writes, ReadWrites(session.client.Records(), key, limit));
-  const bool has_more = writes.size() > limit;
-  if (has_more) writes.pop_back();
-  for (const Write& write : writes) {
-    TKV_ASSIGN_OR_RETURN(const auto value, ValueOf(session.client.Records(), key, write.record));
-    rows.push_back({"write", TimeOfDay(write.timestamp), NameOf(write.record.kind),
-                    ValueText(value), Concat("began at ", TimeOfDay(write.record.start))});
-    Json object = {{"record", "write"}, {"timestamp", Concat(write.timestamp)}};
-    object.update(ObjectOf(write.record, value));
-    if (session.json) session.PrintJson(object);
-  }
-  if (!session.json) session.out << (rows.size() > 1 ? TableText(rows) : "no records\n");
-  if (has_more) session.NoteMore();
-  return absl::OkStatus();
-}
-
 TableRow RowOfWait(const kvextpb::LockWait& wait) {
   return {ShortKey(wait.key(), kValueColumnsMax), TimeOfDay(wait.waiter()),
           TimeOfDay(wait.owner())};
@@ -206,7 +176,41 @@ Json ObjectOf(const kvextpb::ListedReservation& reservation, uint64_t ttl_ms) {
   return object;
 }
 
-absl::Status PrintLocks(Session& session, const Arguments& arguments) {
+}  // namespace
+
+absl::Status RunMvcc(Session& session, const Arguments& arguments) {
+  TKV_ASSIGN_OR_RETURN(const std::string key, BytesOfText(arguments.key, arguments.form()));
+  const uint64_t limit = session.LimitOf(arguments.limit);
+  std::vector<TableRow> rows = {{"record", "time", "kind", "value", "transaction"}};
+  TKV_ASSIGN_OR_RETURN(const auto lock, ReadLock(session.client.Records(), key));
+  if (lock) {
+    TKV_ASSIGN_OR_RETURN(const auto value, ValueOf(session.client.Records(), key, *lock));
+    rows.push_back({"lock", "", NameOf(*lock), ValueText(value),
+                    Concat("began at ", TimeOfDay(lock->start), ", primary key ",
+                           ShortKey(lock->primary, kValueColumnsMax))});
+    Json object = {
+        {"record", "lock"}, {"primary", Escape(lock->primary)}, {"ttl_ms", lock->ttl_ms}};
+    object.update(ObjectOf(*lock, value));
+    if (session.json) session.PrintJson(object);
+  }
+  session.deadline.ForEachCall();  // Each page and each long value needs another call.
+  TKV_ASSIGN_OR_RETURN(std::vector<Write> writes, ReadWrites(session.client.Records(), key, limit));
+  const bool has_more = writes.size() > limit;
+  if (has_more) writes.pop_back();
+  for (const Write& write : writes) {
+    TKV_ASSIGN_OR_RETURN(const auto value, ValueOf(session.client.Records(), key, write.record));
+    rows.push_back({"write", TimeOfDay(write.timestamp), NameOf(write.record.kind),
+                    ValueText(value), Concat("began at ", TimeOfDay(write.record.start))});
+    Json object = {{"record", "write"}, {"timestamp", Concat(write.timestamp)}};
+    object.update(ObjectOf(write.record, value));
+    if (session.json) session.PrintJson(object);
+  }
+  if (!session.json) session.out << (rows.size() > 1 ? TableText(rows) : "no records\n");
+  if (has_more) session.NoteMore();
+  return absl::OkStatus();
+}
+
+absl::Status RunLocks(Session& session, const Arguments& arguments) {
   std::vector<TableRow> rows = {{"key", "kind", "began", "ttl", "transaction"}};
   std::vector<TableRow> wait_rows = {{"key", "waiter began", "waits for the one that began"}};
   std::optional<kvextpb::LockWaitsResponse> waits;  // is read after the first page
@@ -265,20 +269,6 @@ absl::Status PrintLocks(Session& session, const Arguments& arguments) {
   if (!session.json && wait_rows.size() > 1) session.out << '\n' << TableText(wait_rows);
   if (found > limit) session.NoteMore();
   return absl::OkStatus();
-}
-
-}  // namespace
-
-ExitCode RunMvcc(Session& session, const Arguments& arguments) {
-  const auto key = BytesOfText(arguments.key, arguments.form());
-  if (!key.ok()) return session.Fail(key.status());
-  const absl::Status status = PrintRecords(session, *key, session.LimitOf(arguments.limit));
-  return status.ok() ? ExitCode::kOk : session.Fail(status);
-}
-
-ExitCode RunLocks(Session& session, const Arguments& arguments) {
-  const absl::Status status = PrintLocks(session, arguments);
-  return status.ok() ? ExitCode::kOk : session.Fail(status);
 }
 
 }  // namespace tinykv::ctl

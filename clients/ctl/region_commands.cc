@@ -249,16 +249,15 @@ ExitCode RunChange(Session& session, uint64_t id, kvrpcpb::ChangeRegionRequest c
 
 }  // namespace
 
-ExitCode RunRegionList(Session& session, const Arguments& /*arguments*/) {
-  const auto cluster = ReadRegions(session);
-  if (!cluster.ok()) return session.Fail(cluster.status());
-  const KeySpace space = KeySpaceOf(*cluster);
+absl::StatusOr<ExitCode> RunRegionList(Session& session, const Arguments& /*arguments*/) {
+  TKV_ASSIGN_OR_RETURN(const auto cluster, ReadRegions(session));
+  const KeySpace space = KeySpaceOf(cluster);
   if (session.json) {
     PrintRegionObjects(session, space);
   } else {
-    PrintKeySpace(session, *cluster, space);
+    PrintKeySpace(session, cluster, space);
   }
-  NoteGroupOfScheduler(session, *cluster);
+  NoteGroupOfScheduler(session, cluster);
   return space.IsWhole() ? ExitCode::kOk : ExitCode::kNotFound;
 }
 

@@ -134,19 +134,17 @@ absl::StatusOr<const RegionLeader*> NamedRegion(const ClusterStatus& cluster,
 
 }  // namespace
 
-ExitCode RunRegionShow(Session& session, const Arguments& arguments) {
-  const auto cluster = ReadRegions(session);
-  if (!cluster.ok()) return session.Fail(cluster.status());
-  const auto region = NamedRegion(*cluster, arguments);
-  if (!region.ok()) return session.Fail(region.status());
-  const std::vector<PeerRow> peers = PeerRowsOf(*cluster, **region);
+absl::StatusOr<ExitCode> RunRegionShow(Session& session, const Arguments& arguments) {
+  TKV_ASSIGN_OR_RETURN(const auto cluster, ReadRegions(session));
+  TKV_ASSIGN_OR_RETURN(const auto region, NamedRegion(cluster, arguments));
+  const std::vector<PeerRow> peers = PeerRowsOf(cluster, *region);
   if (session.json) {
-    PrintRegionObject(session, **region, peers);
+    PrintRegionObject(session, *region, peers);
   } else {
-    PrintRegion(session, **region, peers);
+    PrintRegion(session, *region, peers);
   }
   const bool is_whole =
-      (*region)->store_id != 0 && std::all_of(peers.begin(), peers.end(), [](const PeerRow& row) {
+      region->store_id != 0 && std::all_of(peers.begin(), peers.end(), [](const PeerRow& row) {
         return row.peer == 0 || row.status != nullptr;
       });
   return is_whole ? ExitCode::kOk : ExitCode::kNotFound;

@@ -7,7 +7,7 @@ namespace tinykv::ctl {
 namespace {
 
 void AddStoreCommands(CLI::App& app, Arguments& arguments) {
-  AddCommand(app, "list", "Show all stores", arguments, &RunStoreList)
+  AddCommand(app, "list", "Show all stores", arguments, &Checked<RunStoreList>)
       ->footer(
           "The columns:\n"
           "  state    up, offline (its regions move to other stores), dead (its regions are "
@@ -24,7 +24,7 @@ void AddStoreCommands(CLI::App& app, Arguments& arguments) {
         ->type_name("");
     return command;
   };
-  add("show", "Show everything that the scheduler knows about a store", &RunStoreShow);
+  add("show", "Show everything that the scheduler knows about a store", &Checked<RunStoreShow>);
   add("offline", "Move all regions of a store to other stores, and then remove it",
       &RunStoreOffline)
       ->footer(
@@ -38,10 +38,10 @@ void AddStoreCommands(CLI::App& app, Arguments& arguments) {
 
 void AddOwnCommands(CLI::App& app, Arguments& arguments) {
   AddCommand(app, "members", "Show the state of each member of the scheduler", arguments,
-             &RunSchedulerMembers)
+             &Checked<RunSchedulerMembers>)
       ->footer("Exit status: 0 if all members answer and one of them leads, else 1; 2 an error.");
   CLI::App* config = AddCommand(app, "config", "Show or change the settings of the cluster",
-                                arguments, &RunSchedulerConfig);
+                                arguments, &Checked<RunSchedulerConfig>);
   CLI::Option* setting = config->add_option("SETTING", arguments.setting, "The setting to change")
                              ->check(CLI::IsMember({"replicas"}))
                              ->type_name("");
@@ -58,10 +58,11 @@ void AddSchedulerCommands(CLI::App& app, Arguments& arguments) {
   AddStoreCommands(*app.add_subcommand("store", "List, drain and remove the stores of a cluster"),
                    arguments);
   AddCommand(*app.add_subcommand("operator", "List what the scheduler is changing"), "list",
-             "Show which regions the scheduler is changing, and how", arguments, &RunOperatorList);
+             "Show which regions the scheduler is changing, and how", arguments,
+             &Checked<RunOperatorList>);
   AddOwnCommands(*app.add_subcommand("scheduler", "Show the scheduler, and change its settings"),
                  arguments);
-  AddCommand(app, "tso", "Explain a timestamp, by default a new one", arguments, &RunTso)
+  AddCommand(app, "tso", "Explain a timestamp, by default a new one", arguments, &Checked<RunTso>)
       ->add_option("TIMESTAMP", arguments.timestamp, "Explain this one")
       ->type_name("");
 }

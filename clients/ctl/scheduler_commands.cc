@@ -146,30 +146,28 @@ absl::StatusOr<uint64_t> TakeTimestamp(const Session& session) {
 
 }  // namespace
 
-ExitCode RunOperatorList(Session& session, const Arguments& /*arguments*/) {
-  const auto running =
-      AskScheduler(session, &SchedulerRpcs::GetAllOperators, schedulerpb::GetAllOperatorsRequest());
-  if (!running.ok()) return session.Fail(running.status());
+absl::Status RunOperatorList(Session& session, const Arguments& /*arguments*/) {
+  TKV_ASSIGN_OR_RETURN(const auto running, AskScheduler(session, &SchedulerRpcs::GetAllOperators,
+                                                        schedulerpb::GetAllOperatorsRequest()));
   std::vector<TableRow> rows = {{"region", "goal"}};
-  for (const schedulerpb::GetOperatorResponse& one : running->operators()) {
+  for (const schedulerpb::GetOperatorResponse& one : running.operators()) {
     rows.push_back({Concat(one.region_id()), one.desc()});
     if (!session.json) continue;
     session.PrintJson({{"region", one.region_id()}, {"goal", one.desc()}});
   }
   if (!session.json) session.out << TableText(rows);
-  return ExitCode::kOk;
+  return absl::OkStatus();
 }
 
-ExitCode RunSchedulerMembers(Session& session, const Arguments& /*arguments*/) {
-  const auto group = ReadMembers(session);
-  if (!group.ok()) return session.Fail(group.status());
-  const std::vector<MemberState> members = MembersOf(*group);
+absl::StatusOr<ExitCode> RunSchedulerMembers(Session& session, const Arguments& /*arguments*/) {
+  TKV_ASSIGN_OR_RETURN(const auto group, ReadMembers(session));
+  const std::vector<MemberState> members = MembersOf(group);
   if (session.json) {
     PrintMemberObjects(session, members);
   } else {
     PrintMembers(session, members);
   }
-  if (group->regions.empty() || group->regions.front().store_id == 0) {
+  if (group.regions.empty() || group.regions.front().store_id == 0) {
     if (!session.json) session.err << "tinykv-ctl: no member leads; the command doctor says why\n";
     return ExitCode::kNotFound;
   }
@@ -177,17 +175,15 @@ ExitCode RunSchedulerMembers(Session& session, const Arguments& /*arguments*/) {
   return all_answer ? ExitCode::kOk : ExitCode::kNotFound;
 }
 
-ExitCode RunSchedulerConfig(Session& session, const Arguments& arguments) {
-  const auto config = AskScheduler(session, &SchedulerRpcs::GetClusterConfig,
-                                   schedulerpb::GetClusterConfigRequest());
-  if (!config.ok()) return session.Fail(config.status());
-  metapb::Cluster cluster = config->cluster();
+absl::Status RunSchedulerConfig(Session& session, const Arguments& arguments) {
+  TKV_ASSIGN_OR_RETURN(const auto config, AskScheduler(session, &SchedulerRpcs::GetClusterConfig,
+                                                       schedulerpb::GetClusterConfigRequest()));
+  metapb::Cluster cluster = config.cluster();
   if (arguments.replicas) {
     cluster.set_max_peer_count(*arguments.replicas);
     schedulerpb::PutClusterConfigRequest request;
     *request.mutable_cluster() = cluster;
-    const auto put = AskScheduler(session, &SchedulerRpcs::PutClusterConfig, request);
-    if (!put.ok()) return session.Fail(put.status());
+    TKV_RETURN_IF_ERROR(AskScheduler(session, &SchedulerRpcs::PutClusterConfig, request).status());
   }
   if (session.json) {
     session.PrintJson({{"cluster", cluster.id()}, {"replicas", cluster.max_peer_count()}});
@@ -195,30 +191,29 @@ ExitCode RunSchedulerConfig(Session& session, const Arguments& arguments) {
     session.out << TableText(
         {{"cluster", Concat(cluster.id())}, {"replicas", Concat(cluster.max_peer_count())}});
   }
-  return ExitCode::kOk;
+  return absl::OkStatus();
 }
 
-ExitCode RunTso(Session& session, const Arguments& arguments) {
-  const absl::StatusOr<uint64_t> timestamp =
-      arguments.timestamp ? *arguments.timestamp : TakeTimestamp(session);
-  if (!timestamp.ok()) return session.Fail(timestamp.status());
-  const std::string time = DateText(*timestamp);
-  const uint64_t counter = *timestamp & ((1 << kLogicalBits) - 1);
+absl::Status RunTso(Session& session, const Arguments& arguments) {
+  TKV_ASSIGN_OR_RETURN(const auto timestamp,
+                       arguments.timestamp ? *arguments.timestamp : TakeTimestamp(session));
+  const std::string time = DateText(timestamp);
+  const uint64_t counter = timestamp & ((1 << kLogicalBits) - 1);
   // A given timestamp needs no cluster.
   if (!arguments.timestamp) {
-    const auto timeline = ReadTimeline(session.options, session.clock, *timestamp);
-    if (!timeline.ok()) return session.Fail(timeline.status());
-    const std::string doubt = DoubtAboutDate(*timestamp, *timeline);
+    TKV_ASSIGN_OR_RETURN(const auto timeline,
+                         ReadTimeline(session.options, session.clock, timestamp));
+    const std::string doubt = DoubtAboutDate(timestamp, timeline);
     if (!doubt.empty() && !session.json) session.err << "tinykv-ctl: " << doubt << '\n';
   }
   if (session.json) {
     // Many programs read numbers in JSON as floating-point numbers, which would change this one.
-    session.PrintJson({{"timestamp", Concat(*timestamp)}, {"time", time}, {"counter", counter}});
+    session.PrintJson({{"timestamp", Concat(timestamp)}, {"time", time}, {"counter", counter}});
   } else {
     session.out << TableText(
-        {{"timestamp", Concat(*timestamp)}, {"time", time}, {"counter", Concat(counter)}});
+        {{"timestamp", Concat(timestamp)}, {"time", time}, {"counter", Concat(counter)}});
   }
-  return ExitCode::kOk;
+  return absl::OkStatus();
 }
 
 }  // namespace tinykv::ctl

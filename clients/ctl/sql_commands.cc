@@ -152,7 +152,9 @@ const Schema* FindNamed(const std::vector<Schema>& all, const std::string& name)
   return nullptr;
 }
 
-absl::Status ShowTable(Session& session, const Arguments& arguments) {
+}  // namespace
+
+absl::Status RunTable(Session& session, const Arguments& arguments) {
   TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
   TKV_ASSIGN_OR_RETURN(const std::vector<TableSchema> tables, ReadSchema(*keys));
   if (arguments.table.empty()) {
@@ -173,13 +175,6 @@ absl::Status ShowTable(Session& session, const Arguments& arguments) {
   PrintIndexes(session, *table);
   TKV_RETURN_IF_ERROR(PrintTableRegions(session, *table));
   return PrintRows(session, *keys, table->rows, arguments);
-}
-
-}  // namespace
-
-ExitCode RunTable(Session& session, const Arguments& arguments) {
-  const absl::Status status = ShowTable(session, arguments);
-  return status.ok() ? ExitCode::kOk : session.Fail(status);
 }
 
 }  // namespace tinykv::ctl

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -93,14 +94,6 @@ void PrintStoreObject(Session& session, const StoreRow& row) {
                      {"silent_seconds", row.status.silent_seconds()}});
 }
 
-absl::StatusOr<StoreRow> ReadStore(const Session& session, uint64_t id) {
-  TKV_ASSIGN_OR_RETURN(const std::vector<StoreRow> rows, ReadStores(session, true));
-  for (const StoreRow& row : rows) {
-    if (row.store.id() == id) return row;
-  }
-  return NotFound("there is no store ", id, "; the command store list shows all");
-}
-
 ExitCode SetState(Session& session, uint64_t id, metapb::StoreState state) {
   schedulerpb::SetStoreStateRequest request;
   request.set_store_id(id);
@@ -112,29 +105,27 @@ ExitCode SetState(Session& session, uint64_t id, metapb::StoreState state) {
 
 }  // namespace
 
-ExitCode RunStoreList(Session& session, const Arguments& /*arguments*/) {
-  const auto stores = ReadStores(session, /*with_removed=*/false);
-  if (!stores.ok()) return session.Fail(stores.status());
+absl::Status RunStoreList(Session& session, const Arguments& /*arguments*/) {
+  TKV_ASSIGN_OR_RETURN(const auto stores, ReadStores(session, /*with_removed=*/false));
   if (session.json) {
-    for (const StoreRow& row : *stores) PrintStoreObject(session, row);
-    return ExitCode::kOk;
+    for (const StoreRow& row : stores) PrintStoreObject(session, row);
+    return absl::OkStatus();
   }
   std::vector<TableRow> rows = {
       {"store", "address", "state", "regions", "leaders", "data", "free", "silent"}};
-  for (const StoreRow& row : *stores) rows.push_back(StoreCells(row));
+  for (const StoreRow& row : stores) rows.push_back(StoreCells(row));
   session.out << TableText(rows);
-  return ExitCode::kOk;
+  return absl::OkStatus();
 }
 
-ExitCode RunStoreShow(Session& session, const Arguments& arguments) {
-  const auto store = ReadStore(session, arguments.store_id);
-  if (!store.ok()) return session.Fail(store.status());
-  if (session.json) {
-    PrintStoreObject(session, *store);
-  } else {
-    PrintStore(session, *store);
-  }
-  return ExitCode::kOk;
+absl::Status RunStoreShow(Session& session, const Arguments& arguments) {
+  const uint64_t id = arguments.store_id;
+  TKV_ASSIGN_OR_RETURN(const auto rows, ReadStores(session, /*with_removed=*/true));
+  const auto row = std::ranges::find(rows, id, [](const StoreRow& one) { return one.store.id(); });
+  if (row == rows.end())
+    return NotFound("there is no store ", id, "; the command store list shows all");
+  (session.json ? PrintStoreObject : PrintStore)(session, *row);
+  return absl::OkStatus();
 }
 
 ExitCode RunStoreOffline(Session& session, const Arguments& arguments) {

@@ -40,7 +40,22 @@ absl::Status PrintChanges(Session& session, const Arguments& arguments, ChangeSt
   return absl::OkStatus();
 }
 
-absl::Status WatchRange(Session& session, const Arguments& arguments) {
+}  // namespace
+
+void PrintChange(Session& session, const Arguments& arguments, const tinykv::Change& change) {
+  if (session.json) {
+    nlohmann::ordered_json object = {{"timestamp", Concat(change.timestamp)},
+                                     {"key", session.Text(change.key)}};
+    if (change.value) object["value"] = session.Text(*change.value);
+    return session.PrintJson(object);
+  }
+  session.out << change.timestamp << (change.value ? "\tput\t" : "\tdelete\t")
+              << session.KeyText(change.key, arguments.form());
+  if (change.value) session.out << '\t' << session.Text(*change.value, arguments.form());
+  session.out << '\n';
+}
+
+absl::Status RunWatch(Session& session, const Arguments& arguments) {
   TKV_ASSIGN_OR_RETURN(const KeySpan range, arguments.RangeFrom(arguments.start));
   TKV_ASSIGN_OR_RETURN(const bool has_versions, session.HasTransactions());
   if (!has_versions) {
@@ -59,26 +74,6 @@ absl::Status WatchRange(Session& session, const Arguments& arguments) {
   arguments.follows ? session.deadline.ForEachCall() : session.deadline.BeginJob();
   return PrintChanges(session, arguments, database->Watch(range.start, range.end, after),
                       present.timestamp());
-}
-
-}  // namespace
-
-void PrintChange(Session& session, const Arguments& arguments, const tinykv::Change& change) {
-  if (session.json) {
-    nlohmann::ordered_json object = {{"timestamp", Concat(change.timestamp)},
-                                     {"key", session.Text(change.key)}};
-    if (change.value) object["value"] = session.Text(*change.value);
-    return session.PrintJson(object);
-  }
-  session.out << change.timestamp << (change.value ? "\tput\t" : "\tdelete\t")
-              << session.KeyText(change.key, arguments.form());
-  if (change.value) session.out << '\t' << session.Text(*change.value, arguments.form());
-  session.out << '\n';
-}
-
-ExitCode RunWatch(Session& session, const Arguments& arguments) {
-  const absl::Status status = WatchRange(session, arguments);
-  return status.ok() ? ExitCode::kOk : session.Fail(status);
 }
 
 }  // namespace tinykv::ctl

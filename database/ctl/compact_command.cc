@@ -52,9 +52,8 @@ void PrintCompaction(Session& session, const StoreCompaction& compaction) {
 
 }  // namespace
 
-ExitCode RunCompact(Session& session, const Arguments& /*arguments*/) {
-  const auto cluster = ReadClusterStatus(session.options);
-  if (!cluster.ok()) return session.Fail(cluster.status());
+absl::StatusOr<ExitCode> RunCompact(Session& session, const Arguments& /*arguments*/) {
+  TKV_ASSIGN_OR_RETURN(const auto cluster, ReadClusterStatus(session.options));
   session.deadline.BeginJob();
   const auto timers = MakeThreadExecutor({.name = "compact"});
   const auto pause = [&timers](Duration time) {
@@ -63,7 +62,7 @@ ExitCode RunCompact(Session& session, const Arguments& /*arguments*/) {
   carepb::CompactRequest logs;
   logs.set_begins_logs(true);
   std::deque<StoreCompaction> compactions;
-  for (const StoreCondition& store : cluster->stores) {
+  for (const StoreCondition& store : cluster.stores) {
     compactions.push_back({store, control::ControlClient(session.options)});
     StoreCompaction& compaction = compactions.back();
     if (absl::IsDeadlineExceeded(store.error) || absl::IsUnavailable(store.error)) {

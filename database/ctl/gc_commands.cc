@@ -122,22 +122,19 @@ absl::Status NoteBlocker(Session& session, uint64_t wanted) {
 }
 
 // Calls `change` with the timestamp that the user has named, and shows the result.
-ExitCode ChangeAtMoment(Session& session, const Arguments& arguments,
-                        absl::FunctionRef<absl::Status(Database&, uint64_t)> change) {
-  const absl::Status status = [&]() -> absl::Status {
-    TKV_RETURN_IF_ERROR(CheckHasVersions(session));
-    TKV_ASSIGN_OR_RETURN(const auto database,
-                         Database::Open(session.options, {.deadline = session.options.deadline}));
-    TKV_ASSIGN_OR_RETURN(const blocking::Snapshot present, blocking::Read(*database));
-    uint64_t timestamp = present.timestamp();
-    if (!arguments.moment.empty()) {
-      TKV_ASSIGN_OR_RETURN(timestamp,
-                           ReadMoment(session.options, session.clock, arguments.moment, timestamp));
-    }
-    TKV_RETURN_IF_ERROR(change(*database, timestamp));
-    return PrintHolds(session);
-  }();
-  return status.ok() ? ExitCode::kOk : session.Fail(status);
+absl::Status ChangeAtMoment(Session& session, const Arguments& arguments,
+                            absl::FunctionRef<absl::Status(Database&, uint64_t)> change) {
+  TKV_RETURN_IF_ERROR(CheckHasVersions(session));
+  TKV_ASSIGN_OR_RETURN(const auto database,
+                       Database::Open(session.options, {.deadline = session.options.deadline}));
+  TKV_ASSIGN_OR_RETURN(const blocking::Snapshot present, blocking::Read(*database));
+  uint64_t timestamp = present.timestamp();
+  if (!arguments.moment.empty()) {
+    TKV_ASSIGN_OR_RETURN(timestamp,
+                         ReadMoment(session.options, session.clock, arguments.moment, timestamp));
+  }
+  TKV_RETURN_IF_ERROR(change(*database, timestamp));
+  return PrintHolds(session);
 }
 
 absl::StatusOr<rangepb::BarrierResponse> ChangeHold(const Session& session, const char* call,
@@ -152,19 +149,18 @@ absl::StatusOr<rangepb::BarrierResponse> ChangeHold(const Session& session, cons
 
 }  // namespace
 
-ExitCode RunGcShow(Session& session, const Arguments& /*arguments*/) {
-  absl::Status status = CheckHasVersions(session);
-  if (status.ok()) status = PrintHolds(session);
-  return status.ok() ? ExitCode::kOk : session.Fail(status);
+absl::Status RunGcShow(Session& session, const Arguments& /*arguments*/) {
+  TKV_RETURN_IF_ERROR(CheckHasVersions(session));
+  return PrintHolds(session);
 }
 
-ExitCode RunGcHold(Session& session, const Arguments& arguments) {
+absl::Status RunGcHold(Session& session, const Arguments& arguments) {
   return ChangeAtMoment(session, arguments, [&](Database&, uint64_t timestamp) {
     return ChangeHold(session, "SetGCBarrier", arguments, timestamp).status();
   });
 }
 
-ExitCode RunGcRelease(Session& session, const Arguments& arguments) {
+absl::Status RunGcRelease(Session& session, const Arguments& arguments) {
   if (arguments.key == ranges::kRestoreMark) {  // Clusters without versions have this hold, too.
     absl::Status status = ChangeHold(session, "DeleteGCBarrier", arguments, 0).status();
     const absl::StatusOr<bool> has_transactions = session.HasTransactions();
@@ -172,9 +168,9 @@ ExitCode RunGcRelease(Session& session, const Arguments& arguments) {
       status = session.client.Delete(ranges::kRestoreKey, ColumnFamily::kLock);
     }
     status.Update(has_transactions.status());
-    if (!status.ok()) return session.Fail(status);
+    TKV_RETURN_IF_ERROR(status);
     session.json ? session.PrintJson({{"ok", true}}) : void(session.out << "ok\n");
-    return ExitCode::kOk;
+    return absl::OkStatus();
   }
   return ChangeAtMoment(session, arguments, [&](Database&, uint64_t) -> absl::Status {
     TKV_ASSIGN_OR_RETURN(const auto deleted, ChangeHold(session, "DeleteGCBarrier", arguments, 0));
@@ -193,7 +189,7 @@ ExitCode RunGcRelease(Session& session, const Arguments& arguments) {
   });
 }
 
-ExitCode RunGcRun(Session& session, const Arguments& arguments) {
+absl::Status RunGcRun(Session& session, const Arguments& arguments) {
   return ChangeAtMoment(session, arguments, [&](Database& database, uint64_t timestamp) {
     session.deadline.BeginJob();
     TKV_RETURN_IF_ERROR(WaitFor(InlineExecutor(), database.CollectGarbage(timestamp)));

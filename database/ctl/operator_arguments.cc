@@ -18,10 +18,10 @@ namespace {
 void AddHealthCommands(CLI::App& app, Arguments& arguments) {
   // These commands find the stores by themselves, even while no scheduler leads.
   AddCommand(app, "doctor", "Name each problem of the cluster, and what solves it", arguments,
-             &RunDoctor)
+             &Checked<RunDoctor>)
       ->footer("Exit status: 0 if there is no problem, else 1; 2 an error.");
   AddCommand(app, "can-stop", "Say whether servers can stop now without an outage", arguments,
-             &RunCanStop)
+             &Checked<RunCanStop>)
       ->footer(
           "The answer is no if a region or the scheduler would lack a healthy majority, or if\n"
           "that is unknown. Name all servers that stop together, such as those of a machine.\n"
@@ -192,7 +192,7 @@ void ExtendWatchCommand(CLI::App& command, Arguments& arguments) {
       ->needs(backup);
   command.callback([&arguments, backup] {
     arguments.uses_data = backup->empty();
-    arguments.run = backup->empty() ? &RunWatch : &RunWatchBackup;
+    arguments.run = backup->empty() ? &Checked<RunWatch> : &Checked<RunWatchBackup>;
   });
 }
 
@@ -232,19 +232,21 @@ void AddUndoCommand(CLI::App& app, Arguments& arguments) {
 
 void AddGcCommands(CLI::App& app, Arguments& arguments) {
   AddDataCommand(app, "show", "Show the safe point, and the holds that keep old versions",
-                 arguments, &RunGcShow);
-  CLI::App* hold = AddDataCommand(
-      app, "hold", "Keep the data of a moment readable, or renew a hold", arguments, &RunGcHold);
+                 arguments, &Checked<RunGcShow>);
+  CLI::App* hold =
+      AddDataCommand(app, "hold", "Keep the data of a moment readable, or renew a hold", arguments,
+                     &Checked<RunGcHold>);
   AddMoment(*hold, "--at", "The moment; now by default", arguments);
   AddTtl(*hold, arguments);
   hold->get_option("--ttl")->required()->description(
       "The hold expires after this time, such as 30s, 5m, 2h or 7d");
-  CLI::App* release = AddDataCommand(app, "release", "End a hold", arguments, &RunGcRelease);
+  CLI::App* release =
+      AddDataCommand(app, "release", "End a hold", arguments, &Checked<RunGcRelease>);
   for (CLI::App* command : {hold, release}) {
     command->add_option("NAME", arguments.key, "The name of the hold")->required()->type_name("");
   }
   CLI::App* run = AddDataCommand(app, "run", "Delete old versions now, as far as the holds allow",
-                                 arguments, &RunGcRun);
+                                 arguments, &Checked<RunGcRun>);
   AddMoment(*run, "--before", "The new safe point; older transactions and reads fail", arguments);
   run->get_option("--before")->required()->check([](const std::string& text) {
     return text.empty() ? "the time is empty" : "";
@@ -274,7 +276,7 @@ void AddOperatorCommands(CLI::App& app, Arguments& arguments) {
   AddUndoCommand(app, arguments);
   AddHealthCommands(app, arguments);
   AddDataCommand(app, "compact", "Return the disk space of deleted data on all stores now",
-                 arguments, &RunCompact)
+                 arguments, &Checked<RunCompact>)
       ->footer(
           "The stores keep serving. Versions within txn.keep_versions stay.\n"
           "Exit status: 0 if all stores were compacted, else 1; 2 an error.");

@@ -14,9 +14,9 @@ namespace tinykv::ctl {
 
 // Prints {"problem":"…","remedy":"…","is_outage":true,"server":"store 4","cause":"slow_disk"} for
 // each problem, the worst ones first. Returns kNotFound if there is one.
-ExitCode RunDoctor(Session& session, const Arguments& arguments);
+absl::StatusOr<ExitCode> RunDoctor(Session& session, const Arguments& arguments);
 // Prints {"can_stop":false,"servers":["store 4"],"reasons":["…"]}. Returns kNotFound for a no.
-ExitCode RunCanStop(Session& session, const Arguments& arguments);
+absl::StatusOr<ExitCode> RunCanStop(Session& session, const Arguments& arguments);
 // Returns the worst problem if it makes requests fail, and otherwise "".
 std::string ExplainOutage(const Session& session);
 
@@ -31,7 +31,7 @@ absl::StatusOr<bool> Confirm(Session& session, const Arguments& arguments);
 ExitCode RunUndo(Session& session, const Arguments& arguments);
 // Prints the changes in a continuous backup as RunWatch() does, or their bursts. Fails afterwards
 // if the backup lacks some of them.
-ExitCode RunWatchBackup(Session& session, const Arguments& arguments);
+absl::Status RunWatchBackup(Session& session, const Arguments& arguments);
 
 // Show what they would do and ask, unless the user has confirmed it. Return kNotFound after a no.
 ExitCode RunRecoverScheduler(Session& session, const Arguments& arguments);
@@ -60,14 +60,14 @@ ExitCode RunDumpOfBackup(Session& session, const Arguments& arguments);
 
 // Prints {"store":1,"address":"…","compacted":true,"bytes_before":900,"bytes":80} for each store.
 // Returns kNotFound if a store was not compacted.
-ExitCode RunCompact(Session& session, const Arguments& arguments);
+absl::StatusOr<ExitCode> RunCompact(Session& session, const Arguments& arguments);
 
 // These print the state of the garbage collection, after their change:
 //   {"safe_point":"4668…","holds":[{"name":"a","timestamp":"4668…","blocks":true,"ttl_seconds":9}]}
-ExitCode RunGcShow(Session& session, const Arguments& arguments);
-ExitCode RunGcHold(Session& session, const Arguments& arguments);
-ExitCode RunGcRelease(Session& session, const Arguments& arguments);
-ExitCode RunGcRun(Session& session, const Arguments& arguments);
+absl::Status RunGcShow(Session& session, const Arguments& arguments);
+absl::Status RunGcHold(Session& session, const Arguments& arguments);
+absl::Status RunGcRelease(Session& session, const Arguments& arguments);
+absl::Status RunGcRun(Session& session, const Arguments& arguments);
 // Returns whether a restore is running, or has been interrupted.
 absl::StatusOr<bool> HasUnfinishedRestore(const Session& session);
 // Returns an error in that case, because a copy of the cluster would lack keys.

@@ -33,16 +33,15 @@ absl::StatusOr<Evidence> GatherPatiently(const Session& session) {
 
 }  // namespace
 
-ExitCode RunDoctor(Session& session, const Arguments& /*arguments*/) {
-  const absl::StatusOr<Evidence> evidence = GatherPatiently(session);
-  if (!evidence.ok()) return session.Fail(evidence.status());
-  const control::Diagnosis diagnosis = DiagnoseCluster(*evidence);
+absl::StatusOr<ExitCode> RunDoctor(Session& session, const Arguments& /*arguments*/) {
+  TKV_ASSIGN_OR_RETURN(const auto evidence, GatherPatiently(session));
+  const control::Diagnosis diagnosis = DiagnoseCluster(evidence);
   const std::vector<Finding> findings = diagnosis.Findings();
   for (const Finding& one : findings) {
     if (session.json) {
       session.PrintJson(
           {{one.is_note() ? "note" : "problem", one.problem},
-           {"remedy", AdviceOn(one, *evidence)},
+           {"remedy", AdviceOn(one, evidence)},
            {"is_outage", one.is_outage()},
            {"server", one.server.Name()},
            {"cause", one.rule().name},
@@ -50,7 +49,7 @@ ExitCode RunDoctor(Session& session, const Arguments& /*arguments*/) {
     } else {
       const char* kind = one.is_note() ? "note:    " : "warning: ";
       session.out << (one.is_outage() ? "outage:  " : kind) << one.problem
-                  << "\n  to do: " << AdviceOn(one, *evidence) << '\n';
+                  << "\n  to do: " << AdviceOn(one, evidence) << '\n';
     }
   }
   const bool is_well = std::ranges::all_of(findings, &Finding::is_note);
@@ -58,22 +57,20 @@ ExitCode RunDoctor(Session& session, const Arguments& /*arguments*/) {
   return is_well ? ExitCode::kOk : ExitCode::kNotFound;
 }
 
-ExitCode RunCanStop(Session& session, const Arguments& arguments) {
-  const absl::StatusOr<Evidence> evidence = GatherEvidence(session);
-  if (!evidence.ok()) return session.Fail(evidence.status());
-  if (evidence->health.empty() && !evidence->cluster.stores.empty()) {
-    return session.Fail(evidence->cluster.stores.front().error);  // No server has answered.
+absl::StatusOr<ExitCode> RunCanStop(Session& session, const Arguments& arguments) {
+  TKV_ASSIGN_OR_RETURN(const auto evidence, GatherEvidence(session));
+  if (evidence.health.empty() && !evidence.cluster.stores.empty()) {
+    return session.Fail(evidence.cluster.stores.front().error);  // No server has answered.
   }
   std::set<control::ServerId> stopping;
   std::vector<std::string> names;
   for (const std::string& name : arguments.servers) {
-    const auto servers = FindServers(*evidence, name);
-    if (!servers.ok()) return session.Fail(servers.status());
-    for (const control::ServerId server : *servers) {
+    TKV_ASSIGN_OR_RETURN(const auto servers, FindServers(evidence, name));
+    for (const control::ServerId server : servers) {
       if (stopping.insert(server).second) names.push_back(server.Name());
     }
   }
-  const std::vector<std::string> reasons = ReasonsNotToStop(*evidence, stopping);
+  const std::vector<std::string> reasons = ReasonsNotToStop(evidence, stopping);
   if (session.json) {
     session.PrintJson({{"can_stop", reasons.empty()}, {"servers", names}, {"reasons", reasons}});
   } else {

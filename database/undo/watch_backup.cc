@@ -56,7 +56,9 @@ absl::Status Summarize(Session& session, const backup::Catalog& catalog, const T
   return absl::OkStatus();
 }
 
-absl::Status WatchBackup(Session& session, const Arguments& arguments) {
+}  // namespace
+
+absl::Status RunWatchBackup(Session& session, const Arguments& arguments) {
   TKV_ASSIGN_OR_RETURN(const KeySpan range, arguments.RangeFrom(arguments.start));
   FileSystem& disk = PosixFileSystem();
   TKV_ASSIGN_OR_RETURN(const backup::Catalog catalog,
@@ -82,14 +84,6 @@ absl::Status WatchBackup(Session& session, const Arguments& arguments) {
   return FailedPrecondition("some changes are missing above, because the backup has a gap after ",
                             reach, ", ", MomentText(reach, timeline),
                             ", or a range was deleted with its history then");
-}
-
-}  // namespace
-
-ExitCode RunWatchBackup(Session& session, const Arguments& arguments) {
-  const absl::Status status = WatchBackup(session, arguments);
-  session.out.flush();
-  return status.ok() ? ExitCode::kOk : session.Fail(status);
 }
 
 }  // namespace tinykv::ctl
