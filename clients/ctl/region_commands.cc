@@ -30,38 +30,12 @@ constexpr char kLegend[] = "L leads, o follows, ~ lags, x is missing, . is not a
 
 // Member is the state of a region on one store.
 struct Member {
-  uint64_t store = 0;
   char mark = '.';   // kLegend explains it.
   uint64_t lag = 0;  // the number of committed entries that the peer has not applied
 };
 
-struct RegionState {
-  const RegionLeader* leader = nullptr;
-  std::vector<Member> members = {};  // one for each store
-
-  const metapb::Region& region() const { return leader->region; }
-};
-
-// KeySpace has all regions, ordered by their keys.
-struct KeySpace {
-  // The ids of all stores. If a new store has the address of a lost one, the lost one does not
-  // appear in the state of the cluster, but regions may still have it as a member.
-  std::set<uint64_t> stores = {};
-  std::vector<RegionState> regions = {};
-  std::vector<std::string> gaps = {};  // ranges of keys for which no store has reported a region
-
-  // Returns whether every key has a region, and every region a leader and all its peers.
-  bool IsWhole() const {
-    return gaps.empty() && std::all_of(regions.begin(), regions.end(), [](const auto& state) {
-             return state.leader->store_id != 0 &&
-                    std::none_of(state.members.begin(), state.members.end(),
-                                 [](const Member& member) { return member.mark == 'x'; });
-           });
-  }
-};
-
 Member MemberOn(uint64_t id, const ClusterStatus& cluster, const RegionLeader& region) {
-  Member member{.store = id};
+  Member member;
   if (PeerOnStore(region.region, id) == nullptr) return member;
   member.mark = 'x';
   for (const StoreCondition& store : cluster.stores) {
@@ -75,6 +49,8 @@ Member MemberOn(uint64_t id, const ClusterStatus& cluster, const RegionLeader& r
   return member;
 }
 
+// Returns the ids of all stores. If a new store has the address of a lost one, the lost one does
+// not appear in the state of the cluster, but regions may still have it as a member.
 std::set<uint64_t> StoresOf(const ClusterStatus& cluster) {
   std::set<uint64_t> ids;
   for (const StoreCondition& store : cluster.stores) ids.insert(store.store_id);
@@ -89,71 +65,17 @@ std::string ShortRange(std::string_view start, std::string_view end) {
   return RangeText(start, end, kKeyColumnsMax);
 }
 
-KeySpace KeySpaceOf(const ClusterStatus& cluster) {
-  KeySpace space{.stores = StoresOf(cluster)};
-  for (const RegionLeader& region : cluster.regions) {
-    if (region.region.peers().empty()) continue;  // Only new peers without data know the region.
-    RegionState state{.leader = &region};
-    for (const uint64_t id : space.stores) state.members.push_back(MemberOn(id, cluster, region));
-    space.regions.push_back(std::move(state));
-  }
-  std::sort(space.regions.begin(), space.regions.end(), [](const auto& a, const auto& b) {
-    return a.region().start_key() < b.region().start_key();
-  });
+// Returns the ranges of keys that are in none of the sorted `regions`.
+std::vector<std::string> GapsIn(const std::vector<RegionLeader>& regions) {
+  std::vector<std::string> gaps;
   std::string next;  // All keys before this one have a region.
-  for (const RegionState& state : space.regions) {
-    if (state.region().start_key() > next) {
-      space.gaps.push_back(ShortRange(next, state.region().start_key()));
-    }
-    if (state.region().end_key().empty()) return space;
-    next = std::max(next, state.region().end_key());
+  for (const RegionLeader& led : regions) {
+    if (led.region.start_key() > next) gaps.push_back(ShortRange(next, led.region.start_key()));
+    if (led.region.end_key().empty()) return gaps;
+    next = std::max(next, led.region.end_key());
   }
-  space.gaps.push_back(ShortRange(next, ""));
-  return space;
-}
-
-void PrintKeySpace(Session& session, const ClusterStatus& cluster, const KeySpace& space) {
-  std::vector<TableRow> rows = {{"region", "keys", "peers", "leader"}};
-  std::string troubles;
-  for (const uint64_t id : space.stores) rows[0].push_back(Concat("s", id));
-  for (const StoreCondition& store : cluster.stores) {
-    if (!store.error.ok()) {
-      troubles += Concat("a store does not answer: ", MessageOf(store.error), "\n");
-    } else if (!store.status.stopped().empty()) {
-      troubles += Concat("store ", store.store_id, " has stopped: ", store.status.stopped(), "\n");
-    }
-  }
-  for (const RegionState& state : space.regions) {
-    const metapb::Region& region = state.region();
-    const uint64_t leader = state.leader->store_id;
-    rows.push_back({std::to_string(region.id()), ShortRange(region.start_key(), region.end_key()),
-                    std::to_string(region.peers_size()), leader == 0 ? "-" : Concat(leader)});
-    for (const Member& member : state.members) rows.back().push_back({member.mark});
-    if (leader == 0) troubles += Concat("region ", region.id(), " has no leader\n");
-  }
-  for (const std::string& gap : space.gaps) {
-    troubles += Concat("no store has reported a region for the keys ", gap, "\n");
-  }
-  session.out << TableText(rows) << kLegend << troubles;
-}
-
-void PrintRegionObjects(Session& session, const KeySpace& space) {
-  for (const RegionState& state : space.regions) {
-    const metapb::Region& region = state.region();
-    Json peers = Json::array();
-    for (const Member& member : state.members) {
-      if (member.mark == '.') continue;
-      const bool is_missing = member.mark == 'x';
-      peers.push_back({{"store", member.store}, {"missing", is_missing}, {"lag", member.lag}});
-    }
-    session.PrintJson({{"region", region.id()},
-                       {"start", Escape(region.start_key())},
-                       {"end", Escape(region.end_key())},
-                       {"version", region.region_epoch().version()},
-                       {"conf_ver", region.region_epoch().conf_ver()},
-                       {"leader", state.leader->store_id},
-                       {"peers", std::move(peers)}});
-  }
+  gaps.push_back(ShortRange(next, ""));
+  return gaps;
 }
 
 std::string StoresText(const metapb::Region& region) {
@@ -250,15 +172,53 @@ ExitCode RunChange(Session& session, uint64_t id, kvrpcpb::ChangeRegionRequest c
 }  // namespace
 
 absl::StatusOr<ExitCode> RunRegionList(Session& session, const Arguments& /*arguments*/) {
-  TKV_ASSIGN_OR_RETURN(const auto cluster, ReadRegions(session));
-  const KeySpace space = KeySpaceOf(cluster);
-  if (session.json) {
-    PrintRegionObjects(session, space);
-  } else {
-    PrintKeySpace(session, cluster, space);
+  TKV_ASSIGN_OR_RETURN(ClusterStatus cluster, ReadRegions(session));
+  // Leave out the regions that only new peers without data know.
+  std::erase_if(cluster.regions,
+                [](const RegionLeader& led) { return led.region.peers().empty(); });
+  std::ranges::sort(cluster.regions, {}, [](const auto& led) { return led.region.start_key(); });
+  const std::set<uint64_t> stores = StoresOf(cluster);
+  std::vector<TableRow> rows = {{"region", "keys", "peers", "leader"}};
+  for (const uint64_t id : stores) rows[0].push_back(Concat("s", id));
+  std::string troubles;
+  for (const StoreCondition& store : cluster.stores) {
+    if (!store.error.ok()) {
+      troubles += Concat("a store does not answer: ", MessageOf(store.error), "\n");
+    } else if (!store.status.stopped().empty()) {
+      troubles += Concat("store ", store.store_id, " has stopped: ", store.status.stopped(), "\n");
+    }
   }
+  bool is_whole = true;
+  for (const RegionLeader& led : cluster.regions) {
+    const metapb::Region& region = led.region;
+    const uint64_t leader = led.store_id;
+    rows.push_back({std::to_string(region.id()), ShortRange(region.start_key(), region.end_key()),
+                    std::to_string(region.peers_size()), leader == 0 ? "-" : Concat(leader)});
+    Json peers = Json::array();
+    for (const uint64_t id : stores) {
+      const auto [mark, lag] = MemberOn(id, cluster, led);
+      rows.back().push_back({mark});
+      if (mark != '.') peers.push_back({{"store", id}, {"missing", mark == 'x'}, {"lag", lag}});
+      is_whole = is_whole && mark != 'x';
+    }
+    if (leader == 0) troubles += Concat("region ", region.id(), " has no leader\n");
+    is_whole = is_whole && leader != 0;
+    if (!session.json) continue;
+    session.PrintJson({{"region", region.id()},
+                       {"start", Escape(region.start_key())},
+                       {"end", Escape(region.end_key())},
+                       {"version", region.region_epoch().version()},
+                       {"conf_ver", region.region_epoch().conf_ver()},
+                       {"leader", leader},
+                       {"peers", std::move(peers)}});
+  }
+  for (const std::string& gap : GapsIn(cluster.regions)) {
+    troubles += Concat("no store has reported a region for the keys ", gap, "\n");
+    is_whole = false;
+  }
+  if (!session.json) session.out << TableText(rows) << kLegend << troubles;
   NoteGroupOfScheduler(session, cluster);
-  return space.IsWhole() ? ExitCode::kOk : ExitCode::kNotFound;
+  return is_whole ? ExitCode::kOk : ExitCode::kNotFound;
 }
 
 ExitCode RunRegionSplit(Session& session, const Arguments& arguments) {

@@ -1,7 +1,5 @@
+#include <algorithm>
 #include <cstdint>
-#include <ctime>
-#include <iomanip>
-#include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,6 +12,7 @@
 #include "clients/ctl/commands.h"
 #include "clients/ctl/table.h"
 #include "common/client/cluster_status.h"
+#include "common/client/region_routes.h"
 #include "common/storage/timestamp.h"
 
 namespace tinykv::ctl {
@@ -48,73 +47,6 @@ absl::StatusOr<ClusterStatus> ReadMembers(const Session& session) {
       group.ok() && std::ranges::any_of(group->stores, IsScheduler, &StoreCondition::status);
   if (!has_member) TKV_RETURN_IF_ERROR(addresses.status());
   return group;
-}
-
-// MemberState is the state of one member.
-struct MemberState {
-  std::string address = {};
-  uint64_t id = 0;                              // 0 if it is unknown
-  const kvrpcpb::PeerStatus* status = nullptr;  // null if `trouble` says why
-  std::string trouble = {};
-  uint64_t lag = 0;
-  bool answers = false;
-};
-
-std::vector<MemberState> MembersOf(const ClusterStatus& group) {
-  std::vector<MemberState> members;
-  for (const StoreCondition& store : group.stores) {
-    MemberState member{.address = store.address, .id = store.store_id};
-    for (const RegionLeader& region : group.regions) {  // There is only one.
-      member.status = FindWorkingPeer(store, region.region_id);
-      if (member.status != nullptr) member.lag = LagOf(region, *member.status);
-    }
-    // The settings of the others may still name a member that was removed.
-    const auto lacks_it = [&](const RegionLeader& region) {
-      const auto& peers = region.region.peers();
-      return region.store_id != 0 &&
-             std::ranges::count(peers, store.store_id, &metapb::Peer::store_id) == 0;
-    };
-    if (!store.error.ok() && store.store_id != 0 && std::ranges::any_of(group.regions, lacks_it))
-      continue;
-    member.answers = TroubleOf(store).empty();
-    if (member.status == nullptr) member.trouble = TroubleOf(store);
-    if (member.status == nullptr && member.trouble.empty()) {
-      const bool is_outside = std::ranges::any_of(group.regions, lacks_it);
-      member.trouble = is_outside ? "is not a member" : "has no data yet";
-    }
-    members.push_back(std::move(member));
-  }
-  return members;
-}
-
-void PrintMembers(Session& session, const std::vector<MemberState>& members) {
-  std::vector<TableRow> rows = {{"member", "address", "role", "term", "applied", "lag"}};
-  for (const MemberState& member : members) {
-    rows.push_back({member.id == 0 ? "?" : Concat(member.id), member.address});
-    if (member.status == nullptr) {
-      rows.back().push_back(member.trouble);
-      continue;
-    }
-    for (const std::string& cell : {member.status->role(), Concat(member.status->term()),
-                                    Concat(member.status->applied()), Concat(member.lag)}) {
-      rows.back().push_back(cell);
-    }
-  }
-  session.out << TableText(rows);
-}
-
-void PrintMemberObjects(Session& session, const std::vector<MemberState>& members) {
-  for (const MemberState& member : members) {
-    nlohmann::ordered_json object = {
-        {"member", member.id}, {"address", member.address}, {"trouble", member.trouble}};
-    if (member.status != nullptr) {
-      object.update({{"role", member.status->role()},
-                     {"term", member.status->term()},
-                     {"applied", member.status->applied()},
-                     {"lag", member.lag}});
-    }
-    session.PrintJson(object);
-  }
 }
 
 // Requests one timestamp.
@@ -161,17 +93,40 @@ absl::Status RunOperatorList(Session& session, const Arguments& /*arguments*/) {
 
 absl::StatusOr<ExitCode> RunSchedulerMembers(Session& session, const Arguments& /*arguments*/) {
   TKV_ASSIGN_OR_RETURN(const auto group, ReadMembers(session));
-  const std::vector<MemberState> members = MembersOf(group);
-  if (session.json) {
-    PrintMemberObjects(session, members);
-  } else {
-    PrintMembers(session, members);
+  std::vector<TableRow> rows = {{"member", "address", "role", "term", "applied", "lag"}};
+  bool all_answer = true;
+  for (const StoreCondition& store : group.stores) {
+    const uint64_t id = store.store_id;
+    const bool is_outside = std::ranges::any_of(group.regions, [id](const RegionLeader& region) {
+      return region.store_id != 0 && PeerOnStore(region.region, id) == nullptr;
+    });
+    // The settings of the others may still name a member that was removed.
+    if (!store.error.ok() && id != 0 && is_outside) continue;
+    all_answer = all_answer && store.Works();
+    TableRow& row = rows.emplace_back(TableRow{id == 0 ? "?" : Concat(id), store.address});
+    nlohmann::ordered_json object = {{"member", id}, {"address", store.address}, {"trouble", ""}};
+    // The group has only one region.
+    const kvrpcpb::PeerStatus* peer =
+        group.regions.empty() ? nullptr : FindWorkingPeer(store, group.regions.back().region_id);
+    if (peer == nullptr) {
+      const char* why = is_outside ? "is not a member" : "has no data yet";
+      object["trouble"] = row.emplace_back(store.Works() ? why : TroubleOf(store));
+    } else {
+      const uint64_t lag = LagOf(group.regions.back(), *peer);
+      row.insert(row.end(),
+                 {peer->role(), Concat(peer->term()), Concat(peer->applied()), Concat(lag)});
+      object.update({{"role", peer->role()},
+                     {"term", peer->term()},
+                     {"applied", peer->applied()},
+                     {"lag", lag}});
+    }
+    if (session.json) session.PrintJson(object);
   }
+  if (!session.json) session.out << TableText(rows);
   if (group.regions.empty() || group.regions.front().store_id == 0) {
     if (!session.json) session.err << "tinykv-ctl: no member leads; the command doctor says why\n";
     return ExitCode::kNotFound;
   }
-  const bool all_answer = std::ranges::all_of(members, &MemberState::answers);
   return all_answer ? ExitCode::kOk : ExitCode::kNotFound;
 }
 
