@@ -20,13 +20,21 @@ inline absl::Status ExplainError(const Session& session, const absl::Status& sta
                        " has no scheduler; ./tinykv up --stage 3 starts a cluster with one");
 }
 
+// Waits until the scheduler has a leader. Errors: those of AskScheduler(), except for a refusal.
+inline absl::Status WaitForLeader(const Session& session, SchedulerConnection& scheduler) {
+  const auto answer =
+      WaitFor(InlineExecutor(),
+              scheduler.Call(&SchedulerRpcs::IsBootstrapped, schedulerpb::IsBootstrappedRequest()));
+  return ExplainError(session, answer.status());
+}
+
 // Finds the scheduler with the addresses of the session, and returns its response. Errors: those of
 // SchedulerConnection::Call(); kFailedPrecondition if the scheduler refuses the request;
 // kUnimplemented if the cluster has no scheduler.
 template <typename Request, typename Response>
 absl::StatusOr<Response> AskScheduler(const Session& session,
                                       SchedulerConnection::Method<Request, Response> method,
-                                      Request request) {
+                                      Request request = {}) {
   TKV_ASSIGN_OR_RETURN(const auto scheduler, SchedulerConnection::Open(session.options));
   absl::StatusOr<Response> response =
       WaitFor(InlineExecutor(), scheduler->Call(method, std::move(request)));

@@ -79,8 +79,7 @@ absl::Status CheckScheduler(const Session& session, const ClusterStatus& cluster
   };
   const auto store = std::ranges::find_if(cluster.stores, is_store);
   if (store == cluster.stores.end()) return absl::OkStatus();
-  const auto answer =
-      AskScheduler(session, &SchedulerRpcs::IsBootstrapped, schedulerpb::IsBootstrappedRequest());
+  const auto answer = AskScheduler(session, &SchedulerRpcs::IsBootstrapped);
   if (absl::IsUnimplemented(answer.status())) return absl::OkStatus();
   if (!answer.ok())
     return Annotate(answer.status(), "the scheduler of these stores does not answer");

@@ -21,18 +21,15 @@ namespace {
 // Returns the addresses of all members, separated by commas.
 absl::StatusOr<std::string> MemberAddresses(const Session& session) {
   TKV_ASSIGN_OR_RETURN(const auto scheduler, SchedulerConnection::Open(session.options));
-  // Only the leader answers this call. If there is none, the members are known nevertheless.
-  const absl::Status found =
-      WaitFor(InlineExecutor(),
-              scheduler->Call(&SchedulerRpcs::IsBootstrapped, schedulerpb::IsBootstrappedRequest()))
-          .status();
+  // If there is no leader, the members are known nevertheless.
+  const absl::Status found = WaitForLeader(session, *scheduler);
   const schedulerpb::GetMembersResponse answer = scheduler->LastAnswer();
   std::string addresses;
   for (const schedulerpb::Member& member : answer.members()) {
     if (member.client_urls_size() == 0) continue;
     addresses += Concat(addresses.empty() ? "" : ",", AddressInUrl(member.client_urls(0)));
   }
-  if (addresses.empty()) TKV_RETURN_IF_ERROR(ExplainError(session, found));
+  if (addresses.empty()) TKV_RETURN_IF_ERROR(found);
   return addresses;
 }
 
@@ -52,11 +49,7 @@ absl::StatusOr<ClusterStatus> ReadMembers(const Session& session) {
 // Requests one timestamp.
 absl::StatusOr<uint64_t> TakeTimestamp(const Session& session) {
   TKV_ASSIGN_OR_RETURN(const auto scheduler, SchedulerConnection::Open(session.options));
-  // This call waits for the leader.
-  const auto found = WaitFor(
-      InlineExecutor(),
-      scheduler->Call(&SchedulerRpcs::IsBootstrapped, schedulerpb::IsBootstrappedRequest()));
-  TKV_RETURN_IF_ERROR(ExplainError(session, found.status()));
+  TKV_RETURN_IF_ERROR(WaitForLeader(session, *scheduler));
   TKV_ASSIGN_OR_RETURN(const SchedulerConnection::Member* leader,
                        WaitFor(InlineExecutor(), scheduler->FindLeader()));
   grpc::ClientContext context;
@@ -79,8 +72,7 @@ absl::StatusOr<uint64_t> TakeTimestamp(const Session& session) {
 }  // namespace
 
 absl::Status RunOperatorList(Session& session, const Arguments& /*arguments*/) {
-  TKV_ASSIGN_OR_RETURN(const auto running, AskScheduler(session, &SchedulerRpcs::GetAllOperators,
-                                                        schedulerpb::GetAllOperatorsRequest()));
+  TKV_ASSIGN_OR_RETURN(const auto running, AskScheduler(session, &SchedulerRpcs::GetAllOperators));
   std::vector<TableRow> rows = {{"region", "goal"}};
   for (const schedulerpb::GetOperatorResponse& one : running.operators()) {
     rows.push_back({Concat(one.region_id()), one.desc()});
@@ -131,8 +123,7 @@ absl::StatusOr<ExitCode> RunSchedulerMembers(Session& session, const Arguments& 
 }
 
 absl::Status RunSchedulerConfig(Session& session, const Arguments& arguments) {
-  TKV_ASSIGN_OR_RETURN(const auto config, AskScheduler(session, &SchedulerRpcs::GetClusterConfig,
-                                                       schedulerpb::GetClusterConfigRequest()));
+  TKV_ASSIGN_OR_RETURN(const auto config, AskScheduler(session, &SchedulerRpcs::GetClusterConfig));
   metapb::Cluster cluster = config.cluster();
   if (arguments.replicas) {
     cluster.set_max_peer_count(*arguments.replicas);

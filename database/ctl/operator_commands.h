@@ -87,13 +87,9 @@ ExitCode RunCompletion(Session& session, const Arguments& arguments);
 template <typename Request, typename Response>
 absl::StatusOr<Response> AskRegistrar(const Session& session,
                                       control::ControlClient::Method<Request, Response> method,
-                                      const Request& request) {
+                                      const Request& request = {}) {
   TKV_ASSIGN_OR_RETURN(const auto scheduler, SchedulerConnection::Open(session.options));
-  // This call is repeated until it has found the leader.
-  const auto found = WaitFor(
-      InlineExecutor(),
-      scheduler->Call(&SchedulerRpcs::IsBootstrapped, schedulerpb::IsBootstrappedRequest()));
-  TKV_RETURN_IF_ERROR(ExplainError(session, found.status()));
+  TKV_RETURN_IF_ERROR(WaitForLeader(session, *scheduler));
   return control::ControlClient(session.options).Ask(*scheduler, method, request);
 }
 

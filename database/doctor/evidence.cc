@@ -80,18 +80,15 @@ void GatherHealth(const Session& session, const ClusterStatus& servers, bool are
 }
 
 absl::Status AskLeadingScheduler(const Session& session, Evidence& evidence) {
-  TKV_ASSIGN_OR_RETURN(const auto all, AskScheduler(session, &SchedulerRpcs::GetAllStores,
-                                                    schedulerpb::GetAllStoresRequest()));
+  TKV_ASSIGN_OR_RETURN(const auto all, AskScheduler(session, &SchedulerRpcs::GetAllStores));
   if (!all.stores().empty()) evidence.has_scheduler = true;
   evidence.stores.assign(all.stores().begin(), all.stores().end());
   TKV_ASSIGN_OR_RETURN(evidence.has_unfinished_restore, HasUnfinishedRestore(session));
   if (all.stores().empty()) return absl::OkStatus();  // It is a standalone server.
-  TKV_ASSIGN_OR_RETURN(const auto config, AskScheduler(session, &SchedulerRpcs::GetClusterConfig,
-                                                       schedulerpb::GetClusterConfigRequest()));
+  TKV_ASSIGN_OR_RETURN(const auto config, AskScheduler(session, &SchedulerRpcs::GetClusterConfig));
   evidence.replicas = static_cast<int>(config.cluster().max_peer_count());
-  TKV_ASSIGN_OR_RETURN(
-      evidence.registrar,
-      AskRegistrar(session, &control::ControlClient::Stub::Examine, carepb::ExamineRequest()));
+  TKV_ASSIGN_OR_RETURN(evidence.registrar,
+                       AskRegistrar(session, &control::ControlClient::Stub::Examine));
   evidence.blocking_hold = DescribeBlockingHold(session);
   TKV_ASSIGN_OR_RETURN(evidence.late_backups, DescribeLateBackups(session));
   TKV_ASSIGN_OR_RETURN(evidence.faulty_backups, DescribeFaultyBackups(session));

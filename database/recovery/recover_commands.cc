@@ -115,10 +115,8 @@ absl::StatusOr<ClusterStatus> ReadSurvivors(const Session& session, const Recove
 }
 
 absl::StatusOr<Recovery> PlanRecovery(const Session& session, const std::set<StoreId>& lost) {
-  TKV_ASSIGN_OR_RETURN(const auto all, AskScheduler(session, &SchedulerRpcs::GetAllStores,
-                                                    schedulerpb::GetAllStoresRequest()));
-  TKV_ASSIGN_OR_RETURN(const auto known,
-                       AskRegistrar(session, &Stub::Examine, carepb::ExamineRequest()));
+  TKV_ASSIGN_OR_RETURN(const auto all, AskScheduler(session, &SchedulerRpcs::GetAllStores));
+  TKV_ASSIGN_OR_RETURN(const auto known, AskRegistrar(session, &Stub::Examine));
   if (known.needs_recovery()) return FailedPrecondition("first run tinykv-ctl recover scheduler");
   Recovery recovery = {.version = known.version_max()};
   std::map<StoreId, bool> is_removed;  // for each store that any server knows
