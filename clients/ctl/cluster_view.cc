@@ -25,8 +25,8 @@ absl::StatusOr<ClusterStatus> ReadRegions(const Session& session) {
 }
 
 void NoteGroupOfScheduler(const Session& session, const ClusterStatus& cluster) {
-  const auto is_member = [](const StoreCondition& one) { return IsScheduler(one.status); };
-  if (session.json || std::ranges::none_of(cluster.stores, is_member)) return;
+  if (session.json || std::ranges::none_of(cluster.stores, IsScheduler, &StoreCondition::status))
+    return;
   session.err << "tinykv-ctl: these are the scheduler's members; for the regions with data, give "
                  "--address a store from: store list\n";
 }

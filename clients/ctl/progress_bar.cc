@@ -4,9 +4,9 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <iterator>
 
+#include "absl/strings/str_format.h"
 #include "common/base/strings.h"
 
 namespace tinykv::ctl {
@@ -23,15 +23,8 @@ size_t TerminalColumns() {
 
 std::string TimeText(double seconds) {
   const auto whole = static_cast<uint64_t>(seconds);
-  char text[64];
-  if (whole >= 3600) {
-    std::snprintf(text, sizeof(text), "%llu:%02u:%02u", whole / 3600ull,
-                  static_cast<unsigned>(whole / 60 % 60), static_cast<unsigned>(whole % 60));
-  } else {
-    std::snprintf(text, sizeof(text), "%u:%02u", static_cast<unsigned>(whole / 60),
-                  static_cast<unsigned>(whole % 60));
-  }
-  return text;
+  if (whole < 3600) return absl::StrFormat("%d:%02d", whole / 60, whole % 60);
+  return absl::StrFormat("%d:%02d:%02d", whole / 3600, whole / 60 % 60, whole % 60);
 }
 
 std::string BarText(double fraction) {
@@ -39,9 +32,7 @@ std::string BarText(double fraction) {
   std::string bar(full, '=');
   if (full < kBarColumns) bar += '>';
   bar.resize(kBarColumns, ' ');
-  char percent[16];
-  std::snprintf(percent, sizeof(percent), "%3d%%", static_cast<int>(fraction * 100));
-  return Concat('[', bar, "] ", percent);
+  return absl::StrFormat("[%s] %3d%%", bar, static_cast<int>(fraction * 100));
 }
 
 }  // namespace
@@ -79,10 +70,7 @@ std::string BytesText(double bytes) {
   constexpr const char* kUnits[] = {"B", "kB", "MB", "GB", "TB"};
   size_t unit = 0;
   for (; bytes >= 999.5 && unit + 1 < std::size(kUnits); ++unit) bytes /= 1000;
-  char text[32];
-  std::snprintf(text, sizeof(text), unit == 0 || bytes >= 99.95 ? "%.0f %s" : "%.1f %s", bytes,
-                kUnits[unit]);
-  return text;
+  return absl::StrFormat("%.*f %s", unit == 0 || bytes >= 99.95 ? 0 : 1, bytes, kUnits[unit]);
 }
 
 ProgressBar::ProgressBar(std::string_view label, std::ostream& terminal, const Clock& clock,

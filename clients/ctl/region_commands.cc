@@ -99,8 +99,8 @@ absl::Status CheckNewMember(const ClusterStatus& cluster, const metapb::Region& 
   if (PeerOnStore(region, store) != nullptr) {
     return InvalidArgument("region ", region.id(), " already has a peer on store ", store);
   }
-  const auto is_it = [&](const StoreCondition& known) { return known.store_id == store; };
-  if (std::any_of(cluster.stores.begin(), cluster.stores.end(), is_it)) return absl::OkStatus();
+  if (std::ranges::contains(cluster.stores, store, &StoreCondition::store_id))
+    return absl::OkStatus();
   return InvalidArgument("the cluster has no store ", store, "; the command cluster lists all");
 }
 
@@ -145,8 +145,8 @@ bool IsDone(const Session& session, uint64_t id, const kvrpcpb::ChangeRegionRequ
 // know it.
 absl::Status Change(const Session& session, uint64_t id, kvrpcpb::ChangeRegionRequest change) {
   TKV_ASSIGN_OR_RETURN(const ClusterStatus cluster, ReadRegions(session));
-  const auto is_member = [](const StoreCondition& one) { return IsScheduler(one.status); };
-  if (change.has_split_at() && std::ranges::any_of(cluster.stores, is_member)) {
+  if (change.has_split_at() &&
+      std::ranges::any_of(cluster.stores, IsScheduler, &StoreCondition::status)) {
     return Unimplemented(
         "this is the address of a scheduler, whose own region cannot be split; "
         "give --address a store from: store list");

@@ -48,8 +48,7 @@ std::vector<PeerRow> PeerRowsOf(const ClusterStatus& cluster, const RegionLeader
     rows.push_back(std::move(row));
   }
   for (const metapb::Peer& member : region.region.peers()) {
-    const auto is_it = [&](const PeerRow& row) { return row.store == member.store_id(); };
-    if (std::any_of(rows.begin(), rows.end(), is_it)) continue;
+    if (std::ranges::contains(rows, member.store_id(), &PeerRow::store)) continue;
     rows.push_back({.store = member.store_id(),
                     .peer = member.id(),
                     .address = "?",
@@ -66,12 +65,10 @@ TableRow CellsOf(const RegionLeader& region, const PeerRow& row) {
   }
   const kvrpcpb::PeerStatus& status = *row.status;
   const uint64_t lag = LagOf(region, status);
-  for (const std::string& cell :
-       {status.role(), Concat(status.term()), Concat(status.first_index()),
-        Concat(status.last_index()), Concat(status.committed()), Concat(status.applied()),
-        Concat(lag, lag > kMissingEntriesMax ? " (too many to lead)" : "")}) {
-    cells.push_back(cell);
-  }
+  cells.insert(cells.end(),
+               {status.role(), Concat(status.term()), Concat(status.first_index()),
+                Concat(status.last_index()), Concat(status.committed()), Concat(status.applied()),
+                Concat(lag, lag > kMissingEntriesMax ? " (too many to lead)" : "")});
   return cells;
 }
 
@@ -138,11 +135,7 @@ absl::StatusOr<ExitCode> RunRegionShow(Session& session, const Arguments& argume
   TKV_ASSIGN_OR_RETURN(const auto cluster, ReadRegions(session));
   TKV_ASSIGN_OR_RETURN(const auto region, NamedRegion(cluster, arguments));
   const std::vector<PeerRow> peers = PeerRowsOf(cluster, *region);
-  if (session.json) {
-    PrintRegionObject(session, *region, peers);
-  } else {
-    PrintRegion(session, *region, peers);
-  }
+  (session.json ? PrintRegionObject : PrintRegion)(session, *region, peers);
   const bool is_whole =
       region->store_id != 0 && std::all_of(peers.begin(), peers.end(), [](const PeerRow& row) {
         return row.peer == 0 || row.status != nullptr;

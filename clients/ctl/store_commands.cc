@@ -49,11 +49,9 @@ TableRow StoreCells(const StoreRow& row) {
     return cells;
   }
   const schedulerpb::StoreStats& stats = row.status.stats();
-  for (const std::string& cell : {Concat(stats.region_count()), Concat(row.status.leader_count()),
-                                  SizeText(stats.used_size()), SizeText(stats.available()),
-                                  Concat(row.status.silent_seconds(), " s")}) {
-    cells.push_back(cell);
-  }
+  cells.insert(cells.end(), {Concat(stats.region_count()), Concat(row.status.leader_count()),
+                             SizeText(stats.used_size()), SizeText(stats.available()),
+                             Concat(row.status.silent_seconds(), " s")});
   return cells;
 }
 

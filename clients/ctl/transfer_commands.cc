@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -16,6 +15,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/cleanup/cleanup.h"
+#include "absl/strings/str_format.h"
 #include "clients/ctl/additions.h"
 #include "clients/ctl/commands.h"
 #include "clients/ctl/key_access.h"
@@ -41,12 +41,13 @@ double SecondsSince(Duration start, const Clock& clock) {
   return std::chrono::duration<double>(clock.Now() - start).count();
 }
 
-std::string SumsText(std::string_view verb, const Sums& sums) {
-  return TransferText(verb, sums.records, sums.bytes, sums.seconds);
-}
-
 nlohmann::ordered_json SumsJson(const Sums& sums) {
   return {{"records", sums.records}, {"bytes", sums.bytes}, {"seconds", sums.seconds}};
+}
+
+void PrintSums(Session& session, std::string_view verb, const Sums& sums) {
+  if (session.json) return session.PrintJson(SumsJson(sums));
+  session.err << TransferText(verb, sums.records, sums.bytes, sums.seconds);
 }
 
 uint64_t FileBytes(const std::string& path) {
@@ -215,11 +216,9 @@ absl::Status DumpToFile(const std::string& path, const Arguments& arguments, Dum
 }  // namespace
 
 std::string TransferText(std::string_view verb, uint64_t records, uint64_t bytes, double seconds) {
-  char time[32];
-  std::snprintf(time, sizeof(time), "%.1f", seconds);
   const double rate = seconds > 0 ? static_cast<double>(records) / seconds : 0;
   return Concat(verb, " ", WithThousands(records), " records (",
-                BytesText(static_cast<double>(bytes)), ") in ", time, " s, ",
+                BytesText(static_cast<double>(bytes)), absl::StrFormat(") in %.1f s, ", seconds),
                 WithThousands(static_cast<uint64_t>(rate)), "/s\n");
 }
 
@@ -255,11 +254,7 @@ ExitCode RunLoad(Session& session, const Arguments& arguments) {
     if (message.ends_with(kRemark)) message.remove_suffix(kRemark.size());
     return session.Fail(WithMessage(status, Concat(message, rest)), SumsJson(sums));
   }
-  if (session.json) {
-    session.PrintJson(SumsJson(sums));
-  } else {
-    session.err << SumsText("loaded", sums);
-  }
+  PrintSums(session, "loaded", sums);
   return ExitCode::kOk;
 }
 
@@ -304,12 +299,8 @@ ExitCode DumpPages(Session& session, const Arguments& arguments, Scanner scan,
         sums.records == 0 ? "" : Concat("; the dump has failed after ", sums.records, " records");
     return session.Fail(MakeStatus(status.code(), Concat(MessageOf(status), rest)), SumsJson(sums));
   }
-  if (session.json) {
-    session.PrintJson(SumsJson(sums));
-  } else {
-    session.err << SumsText("dumped", sums);
-    if (!left_out.empty()) session.err << "the dump leaves out " << left_out << '\n';
-  }
+  PrintSums(session, "dumped", sums);
+  if (!session.json && !left_out.empty()) session.err << "the dump leaves out " << left_out << '\n';
   return ExitCode::kOk;
 }
 

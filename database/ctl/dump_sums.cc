@@ -3,13 +3,12 @@
 #include <sys/stat.h>
 #include <xxhash.h>
 
-#include <cinttypes>
-#include <cstdio>
 #include <filesystem>
 #include <memory>
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "common/base/status.h"
 #include "common/env/small_file.h"
@@ -43,9 +42,7 @@ absl::StatusOr<DumpSum> SumOfFile(const std::string& path) {
     XXH3_64bits_update(state.get(), block.data(), block.size());
     sum.bytes += block.size();
   }
-  char digits[17];
-  std::snprintf(digits, sizeof(digits), "%016" PRIx64, uint64_t{XXH3_64bits_digest(state.get())});
-  sum.checksum = digits;
+  sum.checksum = absl::StrFormat("%016x", XXH3_64bits_digest(state.get()));
   return sum;
 }
 

@@ -441,11 +441,10 @@ class Examination {
     for (const RegionLeader& region : cluster_.regions)
       by_problem[FindingOf(region).problem].push_back(&region);
     by_problem.erase("");
-    const auto works = [](const StoreCondition& store) { return TroubleOf(store).empty(); };
     for (const auto& [problem, regions] : by_problem) {
       const metapb::Region& first = regions.front()->region;
       Finding& finding = diagnosis_.Add(FindingOf(*regions.front()));
-      finding.may_pass = std::ranges::all_of(cluster_.stores, works) &&
+      finding.may_pass = std::ranges::all_of(cluster_.stores, &StoreCondition::Works) &&
                          (finding.is_outage() || !MissingOf(*regions.front()).empty());
       finding.problem = Concat(
           "region ", first.id(), " (", RangeText(first.start_key(), first.end_key(), kKeyColumns),
