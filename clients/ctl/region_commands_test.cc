@@ -1,11 +1,10 @@
 // These tests run the commands for regions with toy stores.
 #include <array>
-#include <iterator>
 #include <memory>
-#include <sstream>
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_split.h"
 #include "common/base/key_codec.h"
 #include "common/base/text_test_util.h"
 #include "graders/process/tinykv_ctl_test_util.h"
@@ -26,10 +25,7 @@ class RegionCtl : public TinyKvCtl {
   ToyStore& Store(uint64_t id) { return id == 1 ? store_ : *others_[id - 2]; }
 
   // Runs a command like "region split 1 m".
-  Result Command(const std::string& command) {
-    std::istringstream words(command);
-    return Run(std::vector<std::string>(std::istream_iterator<std::string>(words), {}));
-  }
+  Result Command(const std::string& command) { return Run(absl::StrSplit(command, ' ')); }
 
   // Runs a command that must fail. Returns its error.
   std::string Refusal(const std::string& command) {
@@ -223,8 +219,7 @@ TEST_F(TinyKvCtl, ShowsAndExpectsTheKeysOfTransactions) {
 
 TEST_F(TinyKvCtl, SaysThatAClusterHasNoScheduler) {
   for (const char* command : {"tso", "store list", "scheduler members"}) {
-    std::istringstream words(command);
-    const Result r = Run(std::vector<std::string>(std::istream_iterator<std::string>(words), {}));
+    const Result r = Run(absl::StrSplit(command, ' '));
     EXPECT_EQ(r.exit, 2) << command;
     EXPECT_TRUE(Contains(r.err, Concat("the cluster at ", store_.address(), " has no scheduler")))
         << r.err;

@@ -66,18 +66,15 @@ TEST_F(TimeText, UnderstandsMoments) {
 }
 
 TEST_F(TimeText, UnderstandsZonesAndShortTimes) {
-  const auto first_of = [](const char* text) {
-    return DateText(ParsePeriod(text, AtNow())->first);
-  };
-  EXPECT_EQ(first_of("14:03"), "2026-12-23 14:03:00.000 UTC");
-  EXPECT_EQ(first_of("9:03"), "2026-12-23 09:03:00.000 UTC");
-  EXPECT_EQ(first_of("18:03:15.250"), "2026-12-23 18:03:15.250 UTC");
-  EXPECT_EQ(first_of("19:03+01:00"), "2026-12-23 18:03:00.000 UTC");
-  EXPECT_EQ(first_of("03:00 +0900"), "2026-12-23 18:00:00.000 UTC");
-  EXPECT_EQ(first_of("23:00-11"), "2026-12-23 10:00:00.000 UTC");
-  EXPECT_EQ(first_of("2026-12-22 15:25 +01:00"), "2026-12-22 14:25:00.000 UTC");
-  EXPECT_EQ(first_of("1h30m"), "2026-12-23 16:33:20.123 UTC");
-  EXPECT_EQ(first_of("1.5h"), "2026-12-23 16:33:20.123 UTC");
+  EXPECT_EQ(Meaning("14:03"), "2026-12-23 14:03:00.000 UTC");
+  EXPECT_EQ(Meaning("9:03"), "2026-12-23 09:03:00.000 UTC");
+  EXPECT_EQ(Meaning("18:03:15.250"), "2026-12-23 18:03:15.250 UTC");
+  EXPECT_EQ(Meaning("19:03+01:00"), "2026-12-23 18:03:00.000 UTC");
+  EXPECT_EQ(Meaning("03:00 +0900"), "2026-12-23 18:00:00.000 UTC");
+  EXPECT_EQ(Meaning("23:00-11"), "2026-12-23 10:00:00.000 UTC");
+  EXPECT_EQ(Meaning("2026-12-22 15:25 +01:00"), "2026-12-22 14:25:00.000 UTC");
+  EXPECT_EQ(Meaning("1h30m"), "2026-12-23 16:33:20.123 UTC");
+  EXPECT_EQ(Meaning("1.5h"), "2026-12-23 16:33:20.123 UTC");
   EXPECT_EQ(ParsePeriod("0", AtNow())->last, 0u);  // This is a timestamp, and not an age.
   EXPECT_EQ(ParsePeriod("now", AtNow())->last, kNow);
   for (const char* unix_time : {"1798000000", "1798000000000", "1798000000000000"}) {

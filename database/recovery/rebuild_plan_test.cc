@@ -84,22 +84,6 @@ TEST(PlanRebuild, ReplacesExactlyTheKeysWithoutAMajority) {
   EXPECT_GT(planned, 500);
 }
 
-TEST(PlanRebuild, TakesTheLongestLogOfAMinority) {
-  Survivors survivors;
-  for (const StoreId store : {1, 2}) {
-    kvrpcpb::PeerStatus& peer = survivors[store].emplace_back();
-    peer.mutable_region()->set_id(9);
-    for (const StoreId member : {1, 2, 3, 4, 5})
-      peer.mutable_region()->add_peers()->set_store_id(member);
-    peer.set_last_index(10 * store);
-    peer.set_committed(10 - store);
-  }
-  const RebuildPlan plan = PlanRebuild(survivors).value();
-  ASSERT_EQ(plan.pieces.size(), 1u);
-  EXPECT_EQ(plan.pieces[0].store, 2u);
-  EXPECT_EQ(plan.ended.size(), 2u);
-}
-
 struct Log {
   uint64_t last_term = 0;
   uint64_t last_index = 0;
@@ -125,7 +109,13 @@ void ExpectChoice(const kvrpcpb::PeerStatus& better, const kvrpcpb::PeerStatus& 
     const RebuildPlan plan = PlanRebuild({{store, {better}}, {3 - store, {worse}}}).value();
     ASSERT_EQ(plan.pieces.size(), 1U);
     EXPECT_EQ(plan.pieces[0].store, store);
+    EXPECT_EQ(plan.ended.size(), 2U);
   }
+}
+
+TEST(PlanRebuild, TakesTheLongestLogOfAMinority) {
+  ExpectChoice(CopyWith({.last_index = 20, .committed = 8}),
+               CopyWith({.last_index = 10, .committed = 9}));
 }
 
 TEST(PlanRebuild, PrefersALaterLastTermToTheLongerLogOfADeposedLeader) {
