@@ -5,6 +5,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "absl/strings/str_format.h"
 #include "clients/ctl/arguments.h"
 #include "clients/ctl/tuple_reader.h"
 #include "common/base/status.h"
@@ -21,12 +22,6 @@ struct Line {
     defaults = arguments;
   }
 
-  // Forgets the last line.
-  void Reset() {
-    app.clear();
-    arguments = defaults;
-  }
-
   Arguments arguments;
   Arguments defaults;
   CLI::App app;
@@ -40,9 +35,7 @@ std::vector<const CLI::App*> Commands(const Line& line) {
 
 void PrintHelp(Session& session, const Line& line) {
   const auto print = [&](const std::string& name, const std::string& what) {
-    std::string padded = name;
-    padded.resize(std::max<size_t>(name.size() + 1, 10), ' ');
-    session.out << "  " << padded << what << '\n';
+    session.out << absl::StrFormat("  %-9s %s\n", name, what);
   };
   for (const CLI::App* command : Commands(line)) {
     print(command->get_name(), command->get_description());
@@ -58,7 +51,9 @@ bool HasRawFlag(const std::vector<std::string>& words) {
 }
 
 ExitCode ParseAndRun(Session& session, Line& line, std::vector<std::string> words) {
-  line.Reset();
+  // Forget the last line.
+  line.app.clear();
+  line.arguments = line.defaults;
   const std::string& command = words.front();
   if (line.app.get_subcommands([&](auto* known) { return known->check_name(command); }).empty()) {
     const std::string guess = SuggestionFor(line.app, words);
