@@ -87,15 +87,11 @@ def test_renewals_cause_no_conflict_for_a_slow_transaction(db, queue, isolation)
     assert list(db.snapshot().scan()) == [(b"result", b"none")]
 
 
-def test_a_claim_is_renewed_while_the_event_loop_is_blocked(db, address, queue):
-    async def main():
-        async with tkv.AsyncDatabase(address) as own:
-            jobs = tkv.AsyncQueue(own, "q")
-            async with await jobs.take(claim=0.1) as job:
-                wait_for_renewals(db, job)
-                await own.run(jobs.finish, job)
-
-    asyncio.run(main())
+async def test_a_claim_is_renewed_while_the_event_loop_is_blocked(db, async_db, queue):
+    jobs = tkv.AsyncQueue(async_db, "q")
+    async with await jobs.take(claim=0.1) as job:
+        wait_for_renewals(db, job)
+        await async_db.run(jobs.finish, job)
     assert list(db.snapshot().scan()) == []
 
 
@@ -109,25 +105,21 @@ def test_only_the_result_of_take_has_a_claim_to_keep(db, queue):
 
 
 @pytest.mark.parametrize("name_of", [lambda job: job, lambda job: job.id], ids=["job", "id"])
-def test_a_take_inside_the_transaction_is_refused(db, address, queue, name_of):
+def test_a_take_inside_the_transaction_is_refused(db, async_db, queue, name_of):
     def finish(txn):
         queue.finish(txn, name_of(queue.take(claim=600)))
 
     def postpone_and_ignore_errors(txn):
         pytest.raises(tkv.Error, queue.postpone, txn, name_of(queue.take(claim=600)), 1)
 
-    async def main():
-        async def finish(txn):
-            await jobs.finish(txn, name_of(await asyncio.wait_for(jobs.take(claim=600), 60)))
-
-        async with tkv.AsyncDatabase(address) as own:
-            jobs = tkv.AsyncQueue(own, "q")
-            await own.run(finish)
+    async def finish_in_task(txn):
+        jobs = tkv.AsyncQueue(async_db, "q")
+        await jobs.finish(txn, name_of(await asyncio.wait_for(jobs.take(claim=600), 60)))
 
     db.run(lambda txn: [queue.submit(txn, "") for _ in range(4)])
     for mistake in (finish, postpone_and_ignore_errors, None):
         with pytest.raises(tkv.RefusedError, match=r"call take\(\) before run\(\)"):
-            db.run(mistake) if mistake else asyncio.run(main())
+            db.run(mistake) if mistake else asyncio.run(async_db.run(finish_in_task))
     assert [job.attempts for job in queue.scan(db.snapshot())] == [1, 1, 1, 0, 0]
 
 

@@ -1,6 +1,8 @@
 """Runs *_test.py if the client is installed. Otherwise, test_package.py installs it for them."""
 
+import asyncio
 import importlib.util
+import inspect
 import os
 import shutil
 
@@ -30,9 +32,23 @@ def pytest_runtest_setup(item):
         pytest.skip("needs ./tinykv build")
 
 
+def pytest_pyfunc_call(pyfuncitem):
+    """Gives a test with `async def` an event loop of its own."""
+    if inspect.iscoroutinefunction(test := pyfuncitem.obj):
+        pyfuncitem.obj = lambda **fixtures: asyncio.run(test(**fixtures))
+
+
 @pytest.fixture
 def db(tinykv_db):
     return tinykv_db
+
+
+@pytest.fixture
+def async_db(address):
+    from tinykv_client import AsyncDatabase
+
+    yield (database := AsyncDatabase(address))
+    asyncio.run(database.close())
 
 
 @pytest.fixture

@@ -15,6 +15,11 @@ import tinykv_client as tkv
 pytestmark = pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
 
 
+@pytest.fixture
+def run_async(async_db):
+    return lambda *call: asyncio.run(async_db.run(*call))
+
+
 def throw(error, cause=None):
     raise error from cause
 
@@ -30,7 +35,7 @@ REACTIONS = [
 
 
 @pytest.mark.parametrize("in_commit", [False, True])
-def test_a_conflict_is_retried_whatever_becomes_of_it(db, address, in_commit):
+def test_a_conflict_is_retried_whatever_becomes_of_it(db, run_async, in_commit):
     def begin(txn):
         attempts.append(txn)
         txn.put("k", "1")
@@ -50,18 +55,14 @@ def test_a_conflict_is_retried_whatever_becomes_of_it(db, address, in_commit):
         except tkv.ConflictError as error:
             react(txn, error)
 
-    async def run_async(*call):
-        async with tkv.AsyncDatabase(address) as own:
-            await own.run(*call)
-
     ignoring = [] if in_commit else [lambda txn, error: None]
     for react, is_async in itertools.product(REACTIONS + ignoring, (False, True)):
         attempts = []
-        asyncio.run(run_async(async_body, react)) if is_async else db.run(body, react)
+        run_async(async_body, react) if is_async else db.run(body, react)
         assert (len(attempts), db.get("k")) == (2, b"1" if in_commit else b"2")
 
 
-def test_the_loser_of_a_deadlock_in_a_task_group_is_retried(db, address):
+async def test_the_loser_of_a_deadlock_in_a_task_group_is_retried(db, address):
     async def move(txn, first, second):
         await txn.add(first)
         has_lock[first].set()
@@ -71,12 +72,9 @@ def test_the_loser_of_a_deadlock_in_a_task_group_is_retried(db, address):
             group.create_task(txn.add(f"own-{first}"))
             group.create_task(txn.get("price"))
 
-    async def main():
-        async with tkv.AsyncDatabase(address, isolation="serializable", timeout=60) as own:
-            await asyncio.gather(own.run(move, "a", "b"), own.run(move, "b", "a"))
-
     has_lock = {key: asyncio.Event() for key in "ab"}
-    asyncio.run(main())
+    async with tkv.AsyncDatabase(address, isolation="serializable", timeout=60) as own:
+        await asyncio.gather(own.run(move, "a", "b"), own.run(move, "b", "a"))
     assert [value for _, value in db.snapshot().scan()] == [b"2", b"2", b"1", b"1"]
 
 
@@ -147,14 +145,6 @@ DELAYS = [
 ]
 
 
-def run_async(address, *call):
-    async def main():
-        async with tkv.AsyncDatabase(address) as own:
-            return await own.run(*call)
-
-    return asyncio.run(main())
-
-
 def body_with(txn, delay):
     txn.put("early", "1")
     return delay(txn)
@@ -164,7 +154,7 @@ async def async_body_with(txn, delay):
     return body_with(txn, delay)
 
 
-def test_a_function_whose_body_has_not_run_is_refused(db, address):
+def test_a_function_whose_body_has_not_run_is_refused(db, run_async):
     @functools.wraps(coroutine)
     async def without_await(txn):
         return body_with(txn, coroutine)
@@ -175,10 +165,10 @@ def test_a_function_whose_body_has_not_run_is_refused(db, address):
     pytest.raises(TypeError, db.run, body_with, coroutine)
     for call in ([without_await], [async_body_with, lambda txn: txn.get("a")]):
         with pytest.raises(TypeError, match="nothing is committed"):
-            run_async(address, *call)
+            run_async(*call)
     for plain in (write, lambda txn: (coroutine(txn), None)[1]):
         with pytest.raises(TypeError, match="needs a function with `async def`"):
-            run_async(address, plain)
+            run_async(plain)
     assert list(db.snapshot().scan()) == []
 
 
@@ -188,12 +178,12 @@ def failed_future(_txn):
     return future
 
 
-def test_work_that_may_need_the_transaction_is_refused(db, address):
+def test_work_that_may_need_the_transaction_is_refused(db, run_async):
     right = [lambda txn: Future(), failed_future, lambda txn: (txn.timestamp for _ in "ab")]
     only_async = [coroutine, lambda txn: asyncio.get_running_loop().create_future()]
     calls = [functools.partial(db.run, body_with, one) for one in DELAYS + right]
     calls += [
-        functools.partial(run_async, address, async_body_with, one)
+        functools.partial(run_async, async_body_with, one)
         for one in DELAYS + right + only_async
     ]
     for call in calls:
@@ -201,7 +191,7 @@ def test_work_that_may_need_the_transaction_is_refused(db, address):
         assert db.get("early") is None
 
 
-def test_a_task_or_a_thread_that_still_has_the_transaction_is_refused(db, address):
+def test_a_task_or_a_thread_that_still_has_the_transaction_is_refused(db, run_async):
     def start_thread(txn, argument):
         threading.Thread(target=lambda _: is_over.wait(60), args=(argument(txn),)).start()
 
@@ -216,16 +206,16 @@ def test_a_task_or_a_thread_that_still_has_the_transaction_is_refused(db, addres
     is_over, tasks, kept = threading.Event(), [], []
     try:
         pytest.raises(TypeError, db.run, start_thread, lambda txn: txn).match("unfinished Thread")
-        pytest.raises(TypeError, run_async, address, start_task, lambda txn: txn).match("Task")
+        pytest.raises(TypeError, run_async, start_task, lambda txn: txn).match("Task")
         assert db.get("early") is None
         db.run(start_thread, kept.append)
-        run_async(address, start_task, lambda txn: txn.timestamp)
+        run_async(start_task, lambda txn: txn.timestamp)
         assert db.get("early") == b"1"
     finally:
         is_over.set()
 
 
-def test_a_call_in_a_pool_that_still_has_the_transaction_is_refused(db, address):
+def test_a_call_in_a_pool_that_still_has_the_transaction_is_refused(db, run_async):
     def late(_argument):
         is_over.wait(60)
 
@@ -245,7 +235,7 @@ def test_a_call_in_a_pool_that_still_has_the_transaction_is_refused(db, address)
             # The pool has an idle thread, then starts one, and then has to queue the calls.
             for delay in (submit, submit, submit, submit_indirectly):
                 pytest.raises(TypeError, db.run, body_with, delay).match("unfinished Future")
-            pytest.raises(TypeError, run_async, address, async_body_with, forget_await)
+            pytest.raises(TypeError, run_async, async_body_with, forget_await)
             assert db.get("early") is None
         finally:
             is_over.set()
@@ -289,7 +279,7 @@ def test_the_check_runs_no_code_of_a_result(db):
         assert db.run(lambda txn, same: same, result) is result
 
 
-def test_a_function_that_ends_its_transaction_after_a_conflict_is_not_retried(db, address):
+def test_a_function_that_ends_its_transaction_after_a_conflict_is_not_retried(db, run_async):
     def body(txn):
         txn.put("k", "1")
         db.put("k", "0")
@@ -307,12 +297,12 @@ def test_a_function_that_ends_its_transaction_after_a_conflict_is_not_retried(db
             await txn.rollback()
             return "taken"
 
-    for call in (lambda: db.run(body), lambda: run_async(address, async_body)):
+    for call in (lambda: db.run(body), lambda: run_async(async_body)):
         with pytest.warns(tkv.UnfinishedWorkWarning, match="not retried"):
             assert call() == "taken"
 
 
-def test_a_lock_that_is_cancelled_before_it_began_is_not_needed(db, address):
+def test_a_lock_that_is_cancelled_before_it_began_is_not_needed(db, run_async):
     async def body(txn, lock, waits):
         txn.put("a", str(next(numbers)))
         task = asyncio.create_task(lock(txn))
@@ -323,19 +313,18 @@ def test_a_lock_that_is_cancelled_before_it_began_is_not_needed(db, address):
     numbers = itertools.count()
     locks = (lambda txn: txn.get_for_update("b"), lambda txn: txn.get_many_for_update(["b"]))
     for number, call in enumerate(itertools.product(locks, (False, True))):
-        run_async(address, body, *call)
+        run_async(body, *call)
         assert db.get("a") == b"%d" % number
 
 
 @pytest.mark.filterwarnings("error")
-def test_lazy_results_that_do_not_need_the_transaction_are_returned(db, address):
+def test_lazy_results_that_do_not_need_the_transaction_are_returned(db, async_db):
     async def scan(txn):
         return txn.scan()
 
     async def main():
-        async with tkv.AsyncDatabase(address) as own:
-            assert await own.run(lambda txn: txn.get("a")) == b"1"
-            return [pair async for pair in await own.run(scan)]
+        assert await async_db.run(lambda txn: txn.get("a")) == b"1"
+        return [pair async for pair in await async_db.run(scan)]
 
     db.put("a", "1")
     assert list(db.run(lambda txn: txn.scan())) == asyncio.run(main()) == [(b"a", b"1")]
@@ -345,47 +334,39 @@ def test_lazy_results_that_do_not_need_the_transaction_are_returned(db, address)
     assert db.run(lambda txn: Report([Repository(txn), txn, txn.scan(), Future()])).content
 
 
-def test_a_forgotten_await_commits_nothing(db, address):
-    async def main():
-        async with tkv.AsyncDatabase(address) as own:
-            queue, keys = tkv.AsyncQueue(own, "q"), tkv.AsyncExpiringKeys(own, "e")
-            await own.run(queue.submit, "job")
-            job = await queue.take()
-            for call in [
-                lambda txn: txn.rollback(),
-                lambda txn: txn.get("a"),
-                lambda txn: txn.get_many(["a"]),
-                lambda txn: txn.get_for_update("a"),
-                lambda txn: txn.get_many_for_update(["a"]),
-                lambda txn: txn.read_and_lock(["b"], ["a"]),
-                lambda txn: queue.submit(txn, ""),
-                lambda txn: queue.finish(txn, job),
-                lambda txn: queue.postpone(txn, job, 1),
-                lambda txn: keys.put(txn, "a", "", ttl=1),
-                lambda txn: keys.delete(txn, "a"),
-            ]:
-                with pytest.raises(TypeError, match="was not awaited"):
-                    async with own.transaction() as txn:
-                        txn.put("a", "1")
-                        call(txn)
-
-    asyncio.run(main())
+async def test_a_forgotten_await_commits_nothing(db, async_db):
+    queue, keys = tkv.AsyncQueue(async_db, "q"), tkv.AsyncExpiringKeys(async_db, "e")
+    await async_db.run(queue.submit, "job")
+    job = await queue.take()
+    for call in [
+        lambda txn: txn.rollback(),
+        lambda txn: txn.get("a"),
+        lambda txn: txn.get_many(["a"]),
+        lambda txn: txn.get_for_update("a"),
+        lambda txn: txn.get_many_for_update(["a"]),
+        lambda txn: txn.read_and_lock(["b"], ["a"]),
+        lambda txn: queue.submit(txn, ""),
+        lambda txn: queue.finish(txn, job),
+        lambda txn: queue.postpone(txn, job, 1),
+        lambda txn: keys.put(txn, "a", "", ttl=1),
+        lambda txn: keys.delete(txn, "a"),
+    ]:
+        with pytest.raises(TypeError, match="was not awaited"):
+            async with async_db.transaction() as txn:
+                txn.put("a", "1")
+                call(txn)
     assert db.get("a") is None
 
 
-def test_a_call_that_was_cancelled_before_it_began_commits_nothing(db, address):
+def test_a_call_that_was_cancelled_before_it_began_commits_nothing(db, run_async):
     async def body(txn):
         txn.put("a", "1")
         task = asyncio.create_task(txn.add("b"))
         task.cancel()
         await asyncio.wait([task])
 
-    async def main():
-        async with tkv.AsyncDatabase(address) as own:
-            await own.run(body)
-
     with pytest.raises(TypeError, match="cancelled before it began"):
-        asyncio.run(main())
+        run_async(body)
     assert db.get("a") is None
 
 

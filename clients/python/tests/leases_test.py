@@ -21,7 +21,7 @@ def test_a_candidate_can_wait_and_ask_for_the_holder(db):
     assert first.holder() == "older-client"
 
 
-def test_with_statements_exclude_each_other_even_on_one_object(db, address):
+def test_with_statements_exclude_each_other_even_on_one_object(db, async_db):
     def in_thread(lease):
         with lease:
             steps.append("in")
@@ -35,8 +35,7 @@ def test_with_statements_exclude_each_other_even_on_one_object(db, address):
             steps.append("out")
 
     async def main():
-        async with tkv.AsyncDatabase(address) as own:
-            await asyncio.gather(*map(in_task, [own.lease("l", ttl=600, label="task")] * 2))
+        await asyncio.gather(*map(in_task, [async_db.lease("l", ttl=600, label="task")] * 2))
 
     steps, shared = [], db.lease("l", ttl=600)
     with ThreadPoolExecutor(3) as pool:

@@ -146,14 +146,10 @@ def test_read_and_lock_has_the_values_and_conflicts_of_two_calls(db, isolation):
         assert outcome(tkv.Transaction.read_and_lock, *keys) == outcome(two_calls, *keys), keys
 
 
-def test_read_and_lock_sends_both_requests_before_an_answer(db, address):
+def test_read_and_lock_sends_both_requests_before_an_answer(db, async_db):
     def meet(send):
         both.wait()
         return send()
-
-    async def main():
-        async with tkv.AsyncDatabase(address) as other:
-            return await other.run(lambda txn: txn.read_and_lock(["a"], ["z"]))
 
     db.run(write_both, "old")
     txn, network, both = db.transaction(), Network(db), threading.Barrier(2, timeout=60)
@@ -164,7 +160,7 @@ def test_read_and_lock_sends_both_requests_before_an_answer(db, address):
     assert not network.rules
     pytest.raises(tkv.LockTimeoutError, db.transaction().read_and_lock, ["a"], ["z"], wait=0)
     txn.commit()
-    assert asyncio.run(main()) == {b"a": b"old"}
+    assert asyncio.run(async_db.run(lambda txn: txn.read_and_lock(["a"], ["z"]))) == {b"a": b"old"}
 
 
 def test_a_failure_at_one_key_releases_the_others(db, connect, address):
@@ -195,19 +191,16 @@ def test_a_failure_at_one_key_releases_the_others(db, connect, address):
         assert db.run(lambda txn: txn.get_many_for_update(free, wait=30)) == {}
 
 
-def test_tasks_that_lock_all_keys_at_once_need_one_attempt(db, address):
+async def test_tasks_that_lock_all_keys_at_once_need_one_attempt(db, address):
     async def increment(other, keys):
         async with other.transaction() as txn:
             found = await txn.get_many_for_update(list(keys), wait=60)
             for key in keys:
                 txn.put(key, str(int(found.get(key, 0)) + 1))
 
-    async def main():
-        async with tkv.AsyncDatabase(address, isolation="serializable", lock_ttl=600) as other:
-            await asyncio.gather(*(increment(other, keys) for keys in ["ab", "zba", "z"] * 6))
-
     split(address, "m")
-    asyncio.run(main())
+    async with tkv.AsyncDatabase(address, isolation="serializable", lock_ttl=600) as other:
+        await asyncio.gather(*(increment(other, keys) for keys in ["ab", "zba", "z"] * 6))
     assert dict(db.snapshot().scan()) == {b"a": b"12", b"b": b"12", b"z": b"12"}
 
 

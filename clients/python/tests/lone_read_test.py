@@ -1,9 +1,6 @@
 """Tests that db.get() saves the timestamp, and still acts like a new snapshot."""
 
-import asyncio
-
 import pytest
-import tinykv_client as tkv
 from tinykv_client import _scheduler
 
 from .tools import Network, split
@@ -23,14 +20,10 @@ def test_it_needs_one_request_also_at_a_pessimistic_lock(db, connect):
     assert db.get("a") == b"2"
 
 
-def test_it_needs_no_timestamp_with_asyncio(address):
-    async def main():
-        async with tkv.AsyncDatabase(address) as db:
-            await db.put("a", "1")
-            db._connection.cluster().scheduler.timestamp = None
-            return await db.get("a"), await db.get("b")
-
-    assert asyncio.run(main()) == (b"1", None)
+async def test_it_needs_no_timestamp_with_asyncio(async_db):
+    await async_db.put("a", "1")
+    async_db._connection.cluster().scheduler.timestamp = None
+    assert (await async_db.get("a"), await async_db.get("b")) == (b"1", None)
 
 
 @pytest.mark.parametrize("key", ["a", "z"], ids=["primary", "secondary"])

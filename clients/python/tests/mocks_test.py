@@ -45,13 +45,10 @@ def test_a_mock_of_a_transaction_is_awaited_and_checks_its_arguments():
 
 
 @pytest.mark.parametrize("autospec", [None, True])
-def test_a_method_of_a_real_transaction_can_be_patched(address, autospec):
-    async def main():
-        async with tkv.AsyncDatabase(address) as db, db.transaction() as txn:
-            for owner in (tkv.AsyncTransaction, txn):
-                with mock.patch.object(owner, "get_for_update", autospec=autospec) as patched:
-                    patched.return_value = b"patched"
-                    assert await txn.get_for_update("k") == b"patched"
-            assert await txn.get_for_update("k") is None
-
-    asyncio.run(main())
+async def test_a_method_of_a_real_transaction_can_be_patched(async_db, autospec):
+    async with async_db.transaction() as txn:
+        for owner in (tkv.AsyncTransaction, txn):
+            with mock.patch.object(owner, "get_for_update", autospec=autospec) as patched:
+                patched.return_value = b"patched"
+                assert await txn.get_for_update("k") == b"patched"
+        assert await txn.get_for_update("k") is None

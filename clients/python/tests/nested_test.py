@@ -39,18 +39,14 @@ def test_a_retry_does_not_repeat_a_write(db, connect, write):
     assert (db.get("charges") or db.raw.get("charges"), db.get("k")) == (b"1", b"rival")
 
 
-def test_a_retry_does_not_repeat_the_write_of_a_task(db, address):
-    async def body(txn, own):
-        await asyncio.gather(own.run(lambda inner: inner.add("charges")))
+async def test_a_retry_does_not_repeat_the_write_of_a_task(db, async_db):
+    async def body(txn):
+        await asyncio.gather(async_db.run(lambda inner: inner.add("charges")))
         txn.put("charges", "0")
 
-    async def main():
-        async with tkv.AsyncDatabase(address) as own:
-            with pytest.raises(RuntimeError, match="that first write stays"):
-                await own.run(body, own)
-            await own.put("later", "1")
-
-    asyncio.run(main())
+    with pytest.raises(RuntimeError, match="that first write stays"):
+        await async_db.run(body)
+    await async_db.put("later", "1")
     assert (db.get("charges"), db.get("later")) == (b"1", b"1")
 
 

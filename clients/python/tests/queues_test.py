@@ -230,32 +230,29 @@ def test_sweepers_delete_each_expired_key_once_and_spare_a_renewed_one(db, conne
     assert len(list(db.snapshot().scan())) == 2
 
 
-def test_asyncio_shares_jobs_and_keys_with_threads(db, address):
+async def test_asyncio_shares_jobs_and_keys_with_threads(db, address):
     async def work(own, queue):
         while job := await queue.take(claim=600):
             await own.run(queue.postpone, job, 600)
             await own.run(queue.finish, job)
             done.append(int(job.payload))
 
-    async def main():
-        async with tkv.AsyncDatabase(address, isolation="serializable", timeout=60) as own:
-            queue, keys = tkv.AsyncQueue(own, "q"), tkv.AsyncExpiringKeys(own, "e")
-            assert (await own.run(queue.get, await own.run(queue.submit, "50"))).payload == b"50"
-            assert len([job async for job in queue.scan(await own.snapshot())]) == 51
-            await asyncio.gather(*(work(own, queue) for _ in range(20)))
-            assert await queue.take(wait=0.15) is None
-            for key, ttl in [("a", 600), ("b", 600), ("c", 0.001)]:
-                await own.run(keys.put, key, "1", ttl=ttl)
-            await own.run(keys.delete, "b")
-            assert 0 < await own.run(keys.ttl, "a") <= 600
-            while await own.run(keys.get, "c"):
-                pass
-            assert [pair async for pair in keys.scan(await own.snapshot())] == [(b"a", b"1")]
-            assert await keys.sweep() == 1
-
     done = []
     submit_all(db, tkv.Queue(db, "q"), range(50))
-    asyncio.run(main())
+    async with tkv.AsyncDatabase(address, isolation="serializable", timeout=60) as own:
+        queue, keys = tkv.AsyncQueue(own, "q"), tkv.AsyncExpiringKeys(own, "e")
+        assert (await own.run(queue.get, await own.run(queue.submit, "50"))).payload == b"50"
+        assert len([job async for job in queue.scan(await own.snapshot())]) == 51
+        await asyncio.gather(*(work(own, queue) for _ in range(20)))
+        assert await queue.take(wait=0.15) is None
+        for key, ttl in [("a", 600), ("b", 600), ("c", 0.001)]:
+            await own.run(keys.put, key, "1", ttl=ttl)
+        await own.run(keys.delete, "b")
+        assert 0 < await own.run(keys.ttl, "a") <= 600
+        while await own.run(keys.get, "c"):
+            pass
+        assert [pair async for pair in keys.scan(await own.snapshot())] == [(b"a", b"1")]
+        assert await keys.sweep() == 1
     assert sorted(done) == list(range(51))
     assert db.run(tkv.ExpiringKeys(db, "e").get, "a") == b"1"
 

@@ -232,28 +232,24 @@ def test_only_the_holder_of_a_lease_commits(connect, address, level, bounds):
 
 
 @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
-def test_asyncio_has_the_same_calls(db, address):
+async def test_asyncio_has_the_same_calls(db, async_db, address):
     async def book(txn, lease, guest):
         await txn.require(lease)
         if len([pair async for pair in txn.scan(prefix="room/")]) < 3:
             txn.put(f"room/{guest}", "")
             await asyncio.gather(txn.add("count"), txn.add("count", 10))
 
-    async def main():
-        async with tkv.AsyncDatabase(address) as own:
-            lease = own.lease("leader", ttl=600)
-            assert await lease.acquire()
-            await asyncio.gather(*(own.run_with("serializable", book, lease, n) for n in range(8)))
-            await lease.renew()
-            await lease.release()
-            with pytest.raises(TypeError, match="require.. was not awaited"):
-                async with own.transaction() as txn:
-                    txn.require(lease)
-                    await txn.add("count")
-            async with own.transaction(isolation="serializable") as txn:
-                assert txn.isolation == "serializable"
-                await txn.delete_range(prefix="room/")
-
     split(address, "m")
-    asyncio.run(main())
+    lease = async_db.lease("leader", ttl=600)
+    assert await lease.acquire()
+    await asyncio.gather(*(async_db.run_with("serializable", book, lease, n) for n in range(8)))
+    await lease.renew()
+    await lease.release()
+    with pytest.raises(TypeError, match="require.. was not awaited"):
+        async with async_db.transaction() as txn:
+            txn.require(lease)
+            await txn.add("count")
+    async with async_db.transaction(isolation="serializable") as txn:
+        assert txn.isolation == "serializable"
+        await txn.delete_range(prefix="room/")
     assert dict(db.snapshot().scan()) == {b"count": b"33"}

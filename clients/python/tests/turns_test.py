@@ -52,7 +52,7 @@ def test_a_time_limit_shortens_the_pause_of_a_waiter(monkeypatch: pytest.MonkeyP
     assert runtime.sleep.call_args.args[0] < 60
 
 
-def test_a_crowd_sends_few_requests_and_rolls_back_no_lock_that_it_never_got(
+async def test_a_crowd_sends_few_requests_and_rolls_back_no_lock_that_it_never_got(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def answer(*arguments: Any) -> pb.LockResponse:
@@ -66,15 +66,6 @@ def test_a_crowd_sends_few_requests_and_rolls_back_no_lock_that_it_never_got(
         txn = _transaction.Txn(cluster, runtime, start, 0.0, "snapshot")
         await txn.get_for_update("hot", wait)
 
-    async def main() -> None:
-        crowd = asyncio.gather(*(lock(start, 60) for start in range(10, 110)))
-        await asyncio.sleep(0)
-        with pytest.raises(LockTimeoutError):
-            await lock(200, 0)
-        assert waiting == list(range(10, 18))
-        is_free.set()
-        await crowd
-
     waiting: list[int] = []
     is_free, runtime = asyncio.Event(), AsyncioRuntime(mock.Mock(), mock.Mock(), mock.Mock())
     cluster = mock.Mock(lanes=Turns(), lane_numbers=itertools.count(), is_inherited=False)
@@ -83,6 +74,12 @@ def test_a_crowd_sends_few_requests_and_rolls_back_no_lock_that_it_never_got(
     cluster.heartbeats.begin.return_value.primary = b"hot"
     cluster.roll_back = mock.AsyncMock()
     monkeypatch.setattr(_transaction, "call_for", answer)
-    asyncio.run(main())
+    crowd = asyncio.gather(*(lock(start, 60) for start in range(10, 110)))
+    await asyncio.sleep(0)
+    with pytest.raises(LockTimeoutError):
+        await lock(200, 0)
+    assert waiting == list(range(10, 18))
+    is_free.set()
+    await crowd
     assert len(waiting) == 100
     cluster.roll_back.assert_not_called()
