@@ -138,12 +138,8 @@ class BackgroundTest(ClusterTest):
         return self.enterContext(tkv.Database(self.scheduler.address, **options))
 
     def test_the_recipes_outlast_old_versions_and_a_killed_store(self):
-        self.begin_scheduler()
-        for _ in range(3):
-            self.add_store("--txn.keep-versions", "10s")
-        self.insist("doctor")
+        self.begin(store_flags=["--txn.keep-versions", "10s"])
         db = self.connect()
-        db.put("a", "1")
         self.ctl("region", "split", self.objects("region", "list")[0]["region"], "\\x06t")
         web = self.enterContext(TestClient(web_service(self.scheduler.address).app))
         shop = Shop(self.connect, web)

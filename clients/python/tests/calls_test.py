@@ -243,23 +243,20 @@ def test_refusals_have_codes(db, address):
 
 
 def test_a_slow_prewrite_has_heartbeats_and_its_repetition_a_new_ttl(connect):
-    def record(address, path, body, timeout):
-        if path == pb.KV_PREWRITE.path:
-            ttls.append(pb.PrewriteRequest.FromString(body).lock_ttl)
-        return call(address, path, body, timeout)
+    def last_ttl():
+        return pb.PrewriteRequest.FromString(network.last_requests["KvPrewrite"]).lock_ttl
 
     def hang(send):
+        ttls.append(last_ttl())
         wait_until(lambda: network.calls.count("KvTxnHeartBeat") > 1)
         lose_request(send)
 
     db = connect(lock_ttl=0.1)
     db.get("a")
     network, ttls = Network(db), []
-    channels = db._connection.cluster().channels
-    call, channels.call = channels.call, record
     network.once("KvPrewrite", hang)
     db.put("a", "1")
-    assert ttls[0] < ttls[1]
+    assert ttls[0] < last_ttl()
 
 
 def test_a_wait_for_a_slow_commit_may_be_longer_than_the_timeout(db, connect, address):

@@ -3,14 +3,9 @@
 import pytest
 import tinykv_client as tkv
 
-from .tools import Network, locked_keys, lose_answer, lose_request, split, wait_until
+from .tools import Network, locked_keys, lose_answer, lose_request, split, wait_until, write_both
 
-WRITTEN = {b"a": b"1", b"z": b"1"}
-
-
-def write_both(txn):
-    txn.put("a", "1")
-    txn.put("z", "1")
+WRITTEN = {b"a": b"new", b"z": b"new"}
 
 
 def interrupt_after(send):

@@ -183,8 +183,7 @@ def test_work_that_may_need_the_transaction_is_refused(db, run_async):
     only_async = [coroutine, lambda txn: asyncio.get_running_loop().create_future()]
     calls = [functools.partial(db.run, body_with, one) for one in DELAYS + right]
     calls += [
-        functools.partial(run_async, async_body_with, one)
-        for one in DELAYS + right + only_async
+        functools.partial(run_async, async_body_with, one) for one in DELAYS + right + only_async
     ]
     for call in calls:
         pytest.raises(TypeError, call)

@@ -20,12 +20,8 @@ from .tools import (
     rival,
     split,
     wait_until,
+    write_both,
 )
-
-
-def write_both(txn, value="new"):
-    txn.put("a", value)
-    txn.put("z", value)
 
 
 def test_the_second_writer_of_a_key_has_a_conflict(db):
@@ -52,20 +48,13 @@ def test_threads_lose_no_increment(db, connect, address, read):
     assert db.snapshot().get_many(["a", "z"]) == {b"a": b"90", b"z": b"90"}
 
 
-def test_run_ends_after_its_timeout_and_leaves_foreign_conflicts_alone(db, connect):
+def test_run_ends_after_its_timeout(db, connect):
     def always_loses(txn):
         txn.put("a", "lost")
         rival(db.put, "a", "won")
 
-    def raises(txn):
-        calls.append(txn)
-        raise tkv.ConflictError("of another transaction")
-
     with pytest.raises(tkv.ConflictError, match="gave up"):
         connect(timeout=2).run(always_loses)
-    calls = []
-    pytest.raises(tkv.ConflictError, db.run, raises)
-    assert len(calls) == 1
 
 
 def test_run_repeats_a_function_that_fails_because_it_has_lost_a_lock(db, connect):

@@ -3,7 +3,7 @@
 import pytest
 from tinykv_client import _scheduler
 
-from .tools import Network, split
+from .tools import Network, split, write_both
 
 
 @pytest.fixture(autouse=True)
@@ -37,8 +37,7 @@ def test_it_misses_nothing_that_an_older_snapshot_sees(db, connect, address, key
     writer, seen = connect(lock_ttl=600), []
     Network(writer).once("KvCommit", read_meanwhile)
     with writer.transaction() as txn:
-        txn.put("a", "new")
-        txn.put("z", "new")
+        write_both(txn)
     older, value = seen
     assert (older.get(key), value, db.get(key)) == (b"old", b"old", b"new")
 

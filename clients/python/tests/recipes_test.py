@@ -167,10 +167,7 @@ class RecipesTest(ClusterTest):
     has_faults = False
 
     def test_the_recipes_hold_while_stores_are_killed(self):
-        self.begin_scheduler()
-        for _ in range(3):
-            self.add_store("--txn.keep-versions", "10s")
-        self.insist("doctor")
+        self.begin(store_flags=["--txn.keep-versions", "10s"])
         db, *others = [
             self.enterContext(tkv.Database(self.scheduler.address, **OPTIONS))
             for _ in range(1 + CLIENTS)

@@ -78,6 +78,12 @@ def split(address, *keys):
         wait_until(lambda key=key: is_bound(key))
 
 
+def write_both(txn, value="new"):
+    """Writes two keys that a split at "m" puts into different regions."""
+    txn.put("a", value)
+    txn.put("z", value)
+
+
 def commits(txn):
     try:
         txn.commit()
