@@ -11,11 +11,10 @@ from collections.abc import (
     Iterable,
     Sequence,
 )
-from datetime import datetime
 from typing import Any, Concatenate
 
 from ._attempts import ATTEMPTS, repeatable_writes, separate_write
-from ._blocking_api import BaseLease, BufferedWrites, candidate_of
+from ._blocking_api import BaseLease, BaseSnapshot, BufferedWrites, candidate_of
 from ._changes import Changes, Commit
 from ._channels import Tls
 from ._cluster import (
@@ -31,7 +30,7 @@ from ._functions import FunctionCall, check_function, checked_awaitable
 from ._keys import Data, KeyDict, Pair, Range
 from ._leases import DEFAULT_LEASE_TTL, Candidate
 from ._raw import Raw, RawCursor, Swap
-from ._moments import Moment, time_of, timestamp_at
+from ._moments import Moment, timestamp_at
 from ._reads import PagesOf, Reader, get_newest
 from ._retries import Retries, conflict_behind
 from ._runner import Body, Runner, poll
@@ -44,21 +43,8 @@ async def async_items_of[T](cursor: PagesOf[T]) -> AsyncIterator[T]:
             yield item
 
 
-class AsyncSnapshot:
+class AsyncSnapshot(BaseSnapshot):
     """A Snapshot for asyncio."""
-
-    def __init__(self, reader: Reader) -> None:
-        self._reader = reader
-
-    @property
-    def timestamp(self) -> int:
-        """The timestamp of the data. `timestamp >> 18` is its time in milliseconds since 1970."""
-        return self._reader.timestamp
-
-    @property
-    def time(self) -> datetime:
-        """The time of `timestamp` in UTC. It is the cluster's, and so the same for all clients."""
-        return time_of(self._reader.timestamp)
 
     async def get(self, key: Data) -> bytes | None:
         """Returns the value, or None if the key does not exist."""

@@ -54,8 +54,8 @@ def items_of[T](cursor: PagesOf[T]) -> Iterator[T]:
         yield from page
 
 
-class Snapshot:
-    """The data of one timestamp. Threads can share it."""
+class BaseSnapshot:
+    """The members of snapshots that make no call, and so are the same with asyncio."""
 
     def __init__(self, reader: Reader) -> None:
         self._reader = reader
@@ -69,6 +69,10 @@ class Snapshot:
     def time(self) -> datetime:
         """The time of `timestamp` in UTC. It is the cluster's, and so the same for all clients."""
         return time_of(self._reader.timestamp)
+
+
+class Snapshot(BaseSnapshot):
+    """The data of one timestamp. Threads can share it."""
 
     def get(self, key: Data) -> bytes | None:
         """Returns the value, or None if the key does not exist."""

@@ -15,6 +15,7 @@ import asyncio
 import concurrent.futures
 import gc
 import inspect
+import os
 import sys
 import threading
 import warnings
@@ -56,6 +57,8 @@ _NOT_SEARCHED = (
 )
 _SEARCHED_OBJECTS_MAX = 256
 _MONITORING_IDS = (4, 3)  # Python assigns the others to debuggers, profilers and the like.
+# A warning names the line of the user's program that has called this package.
+_PACKAGE_FOLDER = os.path.dirname(__file__) + os.sep
 
 
 def check_function(function: object) -> None:
@@ -98,7 +101,8 @@ class FunctionCall:
         `state` belongs to the transaction.
         """
         if state.has_ended and isinstance(state.failure, ConflictError):
-            _warn("the function of run() has ended its transaction after a conflict: not retried")
+            text = "the function of run() has ended its transaction after a conflict: not retried"
+            warnings.warn(text, UnfinishedWorkWarning, skip_file_prefixes=(_PACKAGE_FOLDER,))
         if state.has_ended:
             return
         if (work := next(self._unfinished(result), None)) is None:
@@ -137,14 +141,6 @@ class FunctionCall:
             return []
         own = (one for one in tasks if self._attempt in one.get_context().get(ATTEMPTS, ()))
         return [one for one in own if not one.cancelling()]
-
-
-def _warn(text: str) -> None:
-    """Gives a warning the line of the user's program that has called this package."""
-    frame, level = inspect.currentframe(), 1
-    while frame and frame.f_globals.get("__package__") == __package__:
-        frame, level = frame.f_back, level + 1
-    warnings.warn(text, UnfinishedWorkWarning, stacklevel=level)
 
 
 def _unbegun_frame(work: object) -> FrameType | None:

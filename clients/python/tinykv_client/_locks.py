@@ -138,14 +138,6 @@ class Locks:
                 await self._remove(job, sorted({lock.key for lock in group}), start, outcome)
         return running
 
-    async def clear_for_read(
-        self, job: Job, locks: list[pb.LockInfo], timestamp: int, passed: set[int]
-    ) -> None:
-        """Returns when a read at `timestamp` should try again. See resolve_or_pass()."""
-        obstacle = await self.resolve_or_pass(job, locks, timestamp, passed)
-        named = obstacle or locks[0]
-        await job.pause(lock_timeout(named.key, named.lock_version), is_hasty=obstacle is None)
-
     async def resolve_or_pass(
         self, job: Job, locks: list[pb.LockInfo], timestamp: int, passed: set[int]
     ) -> pb.LockInfo | None:

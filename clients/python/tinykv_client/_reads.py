@@ -12,7 +12,7 @@ from ._cluster import Cluster
 from ._errors import Refusal, RefusedError
 from ._job import Job
 from ._keys import Data, KeyDict, Pair, Range, as_key, decode, encode, just_before
-from ._locks import locks_in
+from ._locks import lock_timeout, locks_in
 from ._runtime import Runtime
 from ._writes import WritesView
 
@@ -139,7 +139,10 @@ class Reader:
 
     async def clear(self, job: Job, locks: list[pb.LockInfo]) -> None:
         """Returns when a request that has met these locks should be repeated."""
-        await self.cluster.locks.clear_for_read(job, locks, self.timestamp, self._passed)
+        resolver = self.cluster.locks
+        obstacle = await resolver.resolve_or_pass(job, locks, self.timestamp, self._passed)
+        named = obstacle or locks[0]
+        await job.pause(lock_timeout(named.key, named.lock_version), is_hasty=obstacle is None)
 
     async def _read_batch(self, job: Job, keys: Keys, found: dict[bytes, bytes]) -> None:
         while keys:
