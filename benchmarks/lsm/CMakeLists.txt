@@ -1,8 +1,8 @@
 # lsm_bench contains the workloads, and the engines that they compare. The other engines are loaded
 # at run time.
 tinykv_library(lsm_bench
-  SOURCES comparison.cc engine.cc leveldb_engine.cc measure.cc mixed_workloads.cc peer_engine.cc peer_library.cc
-    read_workloads.cc reads.cc rocksdb_engine.cc run.cc tinykv_engine.cc workloads.cc write_workloads.cc
+  SOURCES comparison.cc engine.cc leveldb_engine.cc measure.cc peer_engine.cc peer_library.cc rocksdb_engine.cc
+    run.cc tinykv_engine.cc workloads.cc
   DEPENDS common_base lsm_planner ${CMAKE_DL_LIBS})
 tinykv_test(lsm_bench_test
   SOURCES comparison_test.cc records_test.cc workloads_test.cc
