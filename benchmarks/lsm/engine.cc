@@ -3,8 +3,6 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "benchmarks/lsm/peers.h"
-#include "benchmarks/lsm/tinykv_engine.h"
 #include "common/base/status.h"
 
 namespace tinykv::bench {

@@ -71,6 +71,11 @@ struct Subject {
 // Opens the database in `folder`, or creates it.
 std::unique_ptr<Engine> OpenEngine(const Subject& subject, const std::string& folder,
                                    size_t column_families);
+// OpenEngine() calls one of these functions. `library` is the file of the shared library.
+std::unique_ptr<Engine> OpenTinyKv(const std::string& folder, size_t column_families);
+std::unique_ptr<Engine> OpenRocksDb(const std::string& library, const std::string& folder,
+                                    size_t column_families);
+std::unique_ptr<Engine> OpenLevelDb(const std::string& library, const std::string& folder);
 
 // Ends the process with a message.
 [[noreturn]] void Fail(const std::string& message);

@@ -1,5 +1,4 @@
 #include "benchmarks/lsm/peer_engine.h"
-#include "benchmarks/lsm/peers.h"
 #include "benchmarks/lsm/records.h"
 #include "common/base/check.h"
 

@@ -1,7 +1,6 @@
 #include <vector>
 
 #include "benchmarks/lsm/peer_engine.h"
-#include "benchmarks/lsm/peers.h"
 #include "benchmarks/lsm/records.h"
 #include "common/base/strings.h"
 

@@ -1,7 +1,6 @@
-#include "benchmarks/lsm/tinykv_engine.h"
-
 #include <utility>
 
+#include "benchmarks/lsm/engine.h"
 #include "benchmarks/lsm/records.h"
 #include "common/base/strings.h"
 #include "common/env/executor.h"
