@@ -1,7 +1,7 @@
 #include "benchmarks/lsm/comparison.h"
 
 #include <algorithm>
-#include <cstdio>
+#include <format>
 #include <nlohmann/json.hpp>
 
 #include "common/base/strings.h"
@@ -9,80 +9,54 @@
 namespace tinykv::bench {
 namespace {
 
-// REQUIRES: `values` is not empty.
-double Median(std::vector<double> values) {
+std::optional<double> Median(std::vector<double> values) {
+  if (values.empty()) return std::nullopt;
   std::ranges::sort(values);
   return values[values.size() / 2];
 }
 
 std::string ValueText(const std::optional<double>& value) {
-  if (!value.has_value()) return "";
-  char text[32];
-  std::snprintf(text, sizeof(text), *value < 100 ? "%.2f" : "%.0f", *value);
-  return text;
-}
-
-// Right() and Left() return `text` with spaces on one side, so that it fills a column.
-std::string Right(const std::string& text, size_t width) {
-  return std::string(width - std::min(width, text.size()), ' ') + text;
-}
-
-std::string Left(const std::string& text, size_t width) {
-  return text + std::string(width - std::min(width, text.size()), ' ');
+  return value.has_value() ? std::format("{:.{}f}", *value, *value < 100 ? 2 : 0) : "";
 }
 
 }  // namespace
-
-std::optional<double> Comparison::Row::MedianOf(size_t subject) const {
-  if (values[subject].empty()) return std::nullopt;
-  return Median(values[subject]);
-}
 
 std::optional<double> Comparison::Row::RatioTo(size_t subject) const {
   std::vector<double> ratios;
   for (size_t round = 0; round < values[subject].size(); ++round) {
     ratios.push_back(values[0][round] / values[subject][round]);
   }
-  if (ratios.empty()) return std::nullopt;
   return Median(std::move(ratios));
 }
 
 void Comparison::Add(size_t subject, const Result& result) {
-  RowOf(result).values[subject].push_back(result.value);
-}
-
-Comparison::Row& Comparison::RowOf(const Result& result) {
-  for (Row& row : rows_) {
-    if (row.workload == result.workload && row.measure == result.measure) return row;
-  }
-  rows_.push_back(
-      {result.workload, result.measure, std::vector<std::vector<double>>(subjects_.size())});
-  return rows_.back();
-}
-
-std::string Comparison::LineOf(const Row& row) const {
-  std::string line = Left(row.workload, 18) + Left(row.measure, 28);
-  line += Right(ValueText(row.MedianOf(0)), 10);
-  for (size_t i = 1; i < subjects_.size(); ++i) {
-    line += Right(ValueText(row.MedianOf(i)), 12) + Right(ValueText(row.RatioTo(i)), 8);
-  }
-  return line + "\n";
+  auto row = std::ranges::find_if(rows_, [&](const Row& other) {
+    return other.workload == result.workload && other.measure == result.measure;
+  });
+  if (row == rows_.end()) row = rows_.insert(row, Row{result.workload, result.measure, {}});
+  row->values.resize(subjects_.size());
+  row->values[subject].push_back(result.value);
 }
 
 std::string Comparison::ToTable() const {
+  constexpr std::string_view kOurColumns = "{:18}{:28}{:>10}";
+  constexpr std::string_view kPeerColumns = "{:>12}{:>8}";
   std::string table;
   for (const Subject& subject : subjects_) table += Concat(subject.name, ": ", subject.build, "\n");
-  table += "\n" + Left("workload", 18) + Left("measure", 28) + Right(subjects_[0].name, 10);
+  table += "\n" + std::format(kOurColumns, "workload", "measure", subjects_[0].name);
   for (size_t i = 1; i < subjects_.size(); ++i) {
-    table += Right(subjects_[i].name, 12) + Right("ratio", 8);
+    table += std::format(kPeerColumns, subjects_[i].name, "ratio");
   }
   table += "\n";
-  for (const Row& row : rows_) {
-    if (!row.lower_is_better()) table += LineOf(row);
-  }
   std::string lower_is_better;
   for (const Row& row : rows_) {
-    if (row.lower_is_better()) lower_is_better += LineOf(row);
+    std::string& lines = row.lower_is_better() ? lower_is_better : table;
+    lines += std::format(kOurColumns, row.workload, row.measure, ValueText(Median(row.values[0])));
+    for (size_t i = 1; i < subjects_.size(); ++i) {
+      lines +=
+          std::format(kPeerColumns, ValueText(Median(row.values[i])), ValueText(row.RatioTo(i)));
+    }
+    lines += "\n";
   }
   if (!lower_is_better.empty()) table += "lower is better:\n" + lower_is_better;
   return table;
@@ -101,7 +75,7 @@ std::string Comparison::ToJson() const {
                                   {"measure", row.measure},
                                   {"lower_is_better", row.lower_is_better()},
                                   {"subject", subjects_[i].name},
-                                  {"value", *row.MedianOf(i)}};
+                                  {"value", *Median(row.values[i])}};
       if (i > 0) json["ratio"] = *row.RatioTo(i);
       rows.push_back(std::move(json));
     }

@@ -48,13 +48,9 @@ class Comparison {
 
     // More is better for rates, and less for everything else.
     bool lower_is_better() const { return !measure.ends_with("/s"); }
-    std::optional<double> MedianOf(size_t subject) const;
     // Returns the ratio of the first subject to another one.
     std::optional<double> RatioTo(size_t subject) const;
   };
-
-  Row& RowOf(const Result& result);
-  std::string LineOf(const Row& row) const;
 
   const std::vector<Subject> subjects_;
   std::vector<Row> rows_;

@@ -58,8 +58,7 @@ std::vector<Group> WantedGroups(const Options& options) {
   if (options.only.empty()) return groups;
   for (Group& group : groups) {
     std::erase_if(group.workloads, [&](const Workload& workload) {
-      return std::find(options.only.begin(), options.only.end(), workload.name) ==
-             options.only.end();
+      return !std::ranges::contains(options.only, workload.name);
     });
   }
   std::erase_if(groups, [](const Group& group) { return group.workloads.empty(); });
@@ -192,7 +191,6 @@ int main(int argc, char** argv) {
   if (options.is_large && app.count("--records") == 0) options.records = 10'000'000;
   std::vector<std::string> command(argv, argv + argc);
   command[0] = tinykv::ProgramPath("lsm-bench");
-  const absl::Status status = tinykv::bench::Main(command, options);
-  if (!status.ok()) tinykv::bench::Fail(std::string(tinykv::MessageOf(status)));
+  tinykv::bench::FailOnError(tinykv::bench::Main(command, options));
   return 0;
 }
