@@ -16,6 +16,7 @@
 #include <deque>
 #include <iostream>
 
+#include "absl/cleanup/cleanup.h"
 #include "common/base/status.h"
 
 namespace tinykv::bench::apps {
@@ -78,21 +79,17 @@ absl::Status DelayPackets(const std::string& device, Duration delay) {
   if (if_nametoindex(device.c_str()) == 0) return NotFound("there is no device ", Quote(device));
   const int tun = open(kTunPath, O_RDWR | O_CLOEXEC | O_NONBLOCK);
   if (tun < 0) return ErrnoStatus("open", kTunPath, errno);
+  const absl::Cleanup close_tun = [tun] { close(tun); };
   ifreq request = {};
   request.ifr_flags = IFF_TUN | IFF_NO_PI;
   device.copy(request.ifr_name, IFNAMSIZ - 1);
-  absl::Status status;
-  if (ioctl(tun, TUNSETIFF, &request) < 0) status = ErrnoStatus("attach", device, errno);
-  if (status.ok()) {
-    // Without a high priority, which only root gets, busy processors make the delay longer.
-    const sched_param priority = {.sched_priority = 1};
-    const bool is_urgent = sched_setscheduler(0, SCHED_FIFO, &priority) == 0;
-    prctl(PR_SET_TIMERSLACK, 1);
-    std::cout << (is_urgent ? "ok real-time" : "ok normal") << std::endl;
-    status = Relay(tun, delay);
-  }
-  close(tun);
-  return status;
+  if (ioctl(tun, TUNSETIFF, &request) < 0) return ErrnoStatus("attach", device, errno);
+  // Without a high priority, which only root gets, busy processors make the delay longer.
+  const sched_param priority = {.sched_priority = 1};
+  const bool is_urgent = sched_setscheduler(0, SCHED_FIFO, &priority) == 0;
+  prctl(PR_SET_TIMERSLACK, 1);
+  std::cout << (is_urgent ? "ok real-time" : "ok normal") << std::endl;
+  return Relay(tun, delay);
 }
 
 }  // namespace tinykv::bench::apps

@@ -77,8 +77,13 @@ class CounterWorkload final : public Workload {
 
 }  // namespace
 
-std::unique_ptr<Workload> AccountTransfers() { return std::make_unique<AccountWorkload>(); }
-
-std::unique_ptr<Workload> CounterIncrements() { return std::make_unique<CounterWorkload>(); }
+Workloads HotRowWorkloads() {
+  Workloads workloads;
+  // Transactions transfer money between two of eight accounts.
+  workloads["accounts"] = std::make_unique<AccountWorkload>();
+  // All transactions add 1 to the same counter. Only TinyKV and PostgreSQL run them.
+  workloads["counter"] = std::make_unique<CounterWorkload>();
+  return workloads;
+}
 
 }  // namespace tinykv::bench::apps

@@ -2,7 +2,7 @@
 // prints "ok", and then answers each line of its input with "ok WORD…" or "error TEXT":
 //
 //   prepare                      answers "ready" once the new servers are set up, else the reason
-//   load WORKLOAD                inserts the records of a workload; AnswerLines() has the names
+//   load WORKLOAD                inserts the records of a workload; workload.h leads to the names
 //   clients COUNT                opens or closes sessions
 //   serializable 0|1             chooses the isolation level of the next runs
 //   locking 0|1                  chooses whether TinyKV locks the keys that it will change
@@ -17,7 +17,6 @@
 //                                and COUNT of other generators
 #include <CLI/CLI.hpp>
 #include <iostream>
-#include <map>
 #include <ranges>
 #include <sstream>
 #include <string>
@@ -30,8 +29,6 @@
 
 namespace tinykv::bench::apps {
 namespace {
-
-using Workloads = std::map<std::string, std::unique_ptr<Workload>>;
 
 struct GeneratorFlags {
   std::string system;
@@ -123,18 +120,9 @@ absl::StatusOr<std::unique_ptr<System>> OpenSystem(const GeneratorFlags& flags) 
 
 absl::Status AnswerLines(const GeneratorFlags& flags) {
   TKV_ASSIGN_OR_RETURN(const auto system, OpenSystem(flags));
-  Workloads workloads;
-  workloads["rows"] = RowUpdates(flags.rows);
-  workloads["puts"] = RowPuts(flags.rows);
-  workloads["gets"] = RowGets(flags.rows);
-  workloads["scans"] = RowScans(flags.rows);
-  workloads["emptied"] = ScansPastDeletions();
-  workloads["reads"] = SkewedReads(flags.rows);
-  workloads["inserts"] = RowInserts();
-  workloads["orders"] = Orders(flags.warehouses);
-  workloads["warehouses"] = OrdersByWarehouse(flags.warehouses);
-  workloads["accounts"] = AccountTransfers();
-  workloads["counter"] = CounterIncrements();
+  Workloads workloads = RowWorkloads(flags.rows);
+  workloads.merge(OrderWorkloads(flags.warehouses));
+  workloads.merge(HotRowWorkloads());
   Generator generator(*system, flags.seed);
   std::cout << "ok" << std::endl;
   for (std::string line; std::getline(std::cin, line);) {

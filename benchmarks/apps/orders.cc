@@ -249,7 +249,8 @@ class OrderWorkload final : public Workload {
 };
 
 // ByWarehouse swaps the table and the warehouse in each key of the orders. So a region can hold all
-// rows of a warehouse, and most transactions write to one region.
+// rows of a warehouse, and most transactions write to one region. The first 16 bits of a key are
+// 0x4000 plus the warehouse, which counts from 1. The items come before all warehouses.
 class ByWarehouse final : public Workload {
  public:
   explicit ByWarehouse(uint32_t warehouses) : orders_(warehouses) {}
@@ -305,12 +306,11 @@ class ByWarehouse final : public Workload {
 
 }  // namespace
 
-std::unique_ptr<Workload> Orders(uint32_t warehouses) {
-  return std::make_unique<OrderWorkload>(warehouses);
-}
-
-std::unique_ptr<Workload> OrdersByWarehouse(uint32_t warehouses) {
-  return std::make_unique<ByWarehouse>(warehouses);
+Workloads OrderWorkloads(uint32_t warehouses) {
+  Workloads workloads;
+  workloads["orders"] = std::make_unique<OrderWorkload>(warehouses);
+  workloads["warehouses"] = std::make_unique<ByWarehouse>(warehouses);
+  return workloads;
 }
 
 }  // namespace tinykv::bench::apps

@@ -1,6 +1,7 @@
 // These workloads use rows of 100 bytes. Those with the keys from 0 on count their updates.
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include "benchmarks/apps/workload.h"
 #include "common/base/status.h"
@@ -87,44 +88,8 @@ class InsertWorkload final : public Workload {
   static constexpr Key kRows = 100;
 };
 
-}  // namespace
-
-std::unique_ptr<Workload> RowInserts() { return std::make_unique<InsertWorkload>(); }
-
-std::unique_ptr<Workload> RowUpdates(uint32_t rows) {
-  return std::make_unique<RowWorkload>(
-      rows, [rows](Random& random) { return UpdateOfRow(random.Uniform(rows)); });
-}
-
-std::unique_ptr<Workload> RowPuts(uint32_t rows) {
-  const auto choose = [rows](Random& random) {
-    return Work{.compute = [key = random.Uniform(rows)](const Values&) {
-      return Writes{.updates = {MakeRecord(key, {1}, kRowBytes)}};
-    }};
-  };
-  return std::make_unique<RowWorkload>(rows, choose, RowWorkload::Commits::kSet);
-}
-
-std::unique_ptr<Workload> RowGets(uint32_t rows) {
-  return std::make_unique<RowWorkload>(rows, [rows](Random& random) {
-    const Key key = random.Uniform(rows);
-    return KeyRange{.start = key, .end = key + 1, .limit = 1};
-  });
-}
-
-std::unique_ptr<Workload> RowScans(uint32_t rows) {
-  return std::make_unique<RowWorkload>(rows, [rows](Random& random) {
-    const Key start = random.Uniform(rows - kScanRows + 1);
-    return KeyRange{.start = start, .end = start + kScanRows, .limit = kScanRows};
-  });
-}
-
-std::unique_ptr<Workload> ScansPastDeletions() {
-  return std::make_unique<RowWorkload>(0, [](Random&) {
-    return KeyRange{.start = Key{0x2200} << 48, .end = Key{0x2202} << 48, .limit = 10};
-  });
-}
-
+// Returns reads of single rows (95 %) and updates (5 %). As in workload B of YCSB, both choose rows
+// by a Zipf distribution, and the popular rows are scattered over the table.
 std::unique_ptr<Workload> SkewedReads(uint32_t rows) {
   constexpr double kExponent = 0.99;
   constexpr uint64_t kPrime = 2'654'435'761;  // It exceeds `rows`, so each rank gets another row.
@@ -140,6 +105,38 @@ std::unique_ptr<Workload> SkewedReads(uint32_t rows) {
     return KeyRange{.start = key, .end = key + 1, .limit = 1};
   };
   return std::make_unique<RowWorkload>(rows, std::move(choose));
+}
+
+}  // namespace
+
+Workloads RowWorkloads(uint32_t rows) {
+  Workloads workloads;
+  // Each transaction adds 1 to a row.
+  workloads["rows"] = std::make_unique<RowWorkload>(
+      rows, [rows](Random& random) { return UpdateOfRow(random.Uniform(rows)); });
+  // Each transaction writes a row, without a read.
+  const auto put = [rows](Random& random) {
+    return Work{.compute = [key = random.Uniform(rows)](const Values&) {
+      return Writes{.updates = {MakeRecord(key, {1}, kRowBytes)}};
+    }};
+  };
+  workloads["puts"] = std::make_unique<RowWorkload>(rows, put, RowWorkload::Commits::kSet);
+  // A get is a scan of one row.
+  for (const auto& [name, count] : {std::pair{"gets", 1U}, std::pair{"scans", kScanRows}}) {
+    workloads[name] = std::make_unique<RowWorkload>(rows, [rows, count](Random& random) {
+      const Key start = random.Uniform(rows - count + 1);
+      return KeyRange{.start = start, .end = start + count, .limit = count};
+    });
+  }
+  // Each scan finds the first ten rows from the key 0x2200 << 48 on. The caller deletes many keys
+  // with these 16 bits, and writes ten rows with 0x2201.
+  workloads["emptied"] = std::make_unique<RowWorkload>(0, [](Random&) {
+    return KeyRange{.start = Key{0x2200} << 48, .end = Key{0x2202} << 48, .limit = 10};
+  });
+  workloads["reads"] = SkewedReads(rows);
+  // Each transaction inserts 100 neighbouring rows at a random place.
+  workloads["inserts"] = std::make_unique<InsertWorkload>();
+  return workloads;
 }
 
 }  // namespace tinykv::bench::apps

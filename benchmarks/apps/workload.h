@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <variant>
@@ -43,31 +44,10 @@ class Workload {
 
 inline constexpr uint32_t kScanRows = 1000;
 
-// Returns transactions that each add 1 to a row of 100 bytes.
-std::unique_ptr<Workload> RowUpdates(uint32_t rows);
-// Returns writes of one such row each, without a read.
-std::unique_ptr<Workload> RowPuts(uint32_t rows);
-// Returns reads of one such row each.
-std::unique_ptr<Workload> RowGets(uint32_t rows);
-// Returns scans of the same rows. REQUIRES: rows >= kScanRows.
-std::unique_ptr<Workload> RowScans(uint32_t rows);
-// Returns scans for the first ten rows from the key 0x2200 << 48 on. The caller deletes many keys
-// with these 16 bits, and writes ten rows with 0x2201.
-std::unique_ptr<Workload> ScansPastDeletions();
-// Returns reads of single rows (95 %) and the same updates (5 %). As in workload B of YCSB, both
-// choose rows by a Zipf distribution, and the popular rows are scattered over the table.
-std::unique_ptr<Workload> SkewedReads(uint32_t rows);
-// Returns transactions that each insert 100 neighbouring rows at a random place.
-std::unique_ptr<Workload> RowInserts();
-// Returns a mix like the new orders and payments of TPC-C.
-std::unique_ptr<Workload> Orders(uint32_t warehouses);
-// Returns the same mix with keys that begin with their warehouse, and not with their table. The
-// first 16 bits are 0x4000 plus its number, which counts from 1. The items come before all
-// warehouses.
-std::unique_ptr<Workload> OrdersByWarehouse(uint32_t warehouses);
-// Returns transfers between two of eight accounts.
-std::unique_ptr<Workload> AccountTransfers();
-// Returns transactions that all add 1 to the same counter. Only TinyKV and PostgreSQL run them.
-std::unique_ptr<Workload> CounterIncrements();
+// These functions return workloads by their names.
+using Workloads = std::map<std::string, std::unique_ptr<Workload>>;
+Workloads RowWorkloads(uint32_t rows);  // REQUIRES: rows >= kScanRows.
+Workloads OrderWorkloads(uint32_t warehouses);
+Workloads HotRowWorkloads();
 
 }  // namespace tinykv::bench::apps
