@@ -1,5 +1,5 @@
 // This test runs a whole cluster of stage4-server processes with a scheduler.
-#include "tools/tinykv/soak/load_generator/bank_load.h"
+#include "tools/tinykv/soak/load_generator/bank.h"
 
 #include <gtest/gtest.h>
 
@@ -13,6 +13,7 @@
 #include "common/client/region_change.h"
 #include "graders/process/child_process.h"
 #include "stage2-raftkv/server/stage2_server_test_util.h"
+#include "tools/tinykv/soak/load_generator/cluster_load.h"
 
 namespace tinykv::soak {
 namespace {
@@ -79,15 +80,15 @@ TEST_F(BankTest, NoMoneyIsLostWhileARegionSplitsAndAStoreIsKilled) {
   ASSERT_TRUE(Eventually([&] { return IsWhole(); }));
   std::ostringstream lines;
   check::JepsenWriter history(lines);
-  const auto load = BankLoad::Make({.addresses = Addresses(),
-                                    .keys = kAccounts,
-                                    .workers = 8,
-                                    .calls_per_second = 100'000,
-                                    .history = &history},
-                                   [this](const std::string& what) {
-                                     MutexLock lock(mutex_);
-                                     violations_.push_back(what);
-                                   });
+  const auto load = MakeBankLoad({.addresses = Addresses(),
+                                  .keys = kAccounts,
+                                  .workers = 8,
+                                  .calls_per_second = 100'000,
+                                  .history = &history},
+                                 [this](const std::string& what) {
+                                   MutexLock lock(mutex_);
+                                   violations_.push_back(what);
+                                 });
   ASSERT_TRUE(load.ok()) << load.status();
   (*load)->Start();
   // Audits the bank until there were some more transfers and some more audits of the past.

@@ -8,12 +8,12 @@
 
 namespace tinykv::soak {
 
-ClusterLoad::ClusterLoad(OnViolation on_violation)
-    : on_violation_(std::move(on_violation)), counters_(SystemClock()) {}
+ClusterLoad::ClusterLoad(const SoakLoadOptions& options, OnViolation on_violation)
+    : options_(options), on_violation_(std::move(on_violation)), counters_(SystemClock()) {}
 
-absl::Status ClusterLoad::AddTimestampProbes(const std::string& schedulers) {
-  if (schedulers.empty()) return absl::OkStatus();
-  TKV_ASSIGN_OR_RETURN(const auto addresses, ParseStoreAddresses(schedulers));
+absl::Status ClusterLoad::AddTimestampProbes() {
+  if (options_.schedulers.empty()) return absl::OkStatus();
+  TKV_ASSIGN_OR_RETURN(const auto addresses, ParseStoreAddresses(options_.schedulers));
   for (const std::string& address : addresses) {
     TimestampProbe::Options options = {.address = address, .checker = &timestamp_checker_};
     options.on_answer = [this](const std::optional<std::string>& wrong) {

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "common/env/clock.h"
 #include "common/env/executor.h"
 #include "graders/check/jepsen_writer.h"
@@ -44,7 +45,8 @@ class ClusterLoad {
   // ClusterLoad calls this for each impossible answer, on any thread. `what` is a sentence.
   using OnViolation = std::function<void(const std::string& what)>;
 
-  virtual ~ClusterLoad() = default;
+  ClusterLoad(const SoakLoadOptions& options, OnViolation on_violation);
+  virtual ~ClusterLoad() = default;  // also ends the load
 
   ClusterLoad(const ClusterLoad&) = delete;
   ClusterLoad& operator=(const ClusterLoad&) = delete;
@@ -61,14 +63,14 @@ class ClusterLoad {
   uint32_t violations() const { return violations_; }
 
  protected:
-  explicit ClusterLoad(OnViolation on_violation);
-
   // Adds a probe for each scheduler. Errors: kInvalidArgument if an address is invalid.
-  absl::Status AddTimestampProbes(const std::string& schedulers);
+  absl::Status AddTimestampProbes();
   // Starts these probes. `executor` must be destroyed before this object.
   void StartTimestampProbes(Executor& executor);
 
   void Report(const std::string& what);
+
+  const SoakLoadOptions options_;
 
  private:
   const OnViolation on_violation_;
@@ -77,5 +79,13 @@ class ClusterLoad {
   TimestampChecker timestamp_checker_;
   std::vector<std::unique_ptr<TimestampProbe>> timestamp_probes_;
 };
+
+// These functions create the load with raw keys (soak_load.cc), and the load with transactions
+// (bank_load.cc), for which `options.keys` is the number of accounts.
+// Errors: kInvalidArgument if an option is invalid. The message names the option.
+absl::StatusOr<std::unique_ptr<ClusterLoad>> MakeSoakLoad(const SoakLoadOptions& options,
+                                                          ClusterLoad::OnViolation on_violation);
+absl::StatusOr<std::unique_ptr<ClusterLoad>> MakeBankLoad(const SoakLoadOptions& options,
+                                                          ClusterLoad::OnViolation on_violation);
 
 }  // namespace tinykv::soak

@@ -21,8 +21,7 @@
 #include "common/base/status.h"
 #include "common/base/version.h"
 #include "common/config/config.h"
-#include "tools/tinykv/soak/load_generator/bank_load.h"
-#include "tools/tinykv/soak/load_generator/soak_load.h"
+#include "tools/tinykv/soak/load_generator/cluster_load.h"
 
 namespace tinykv::soak {
 namespace {
@@ -58,14 +57,8 @@ void Check(ClusterLoad& load, uint32_t keys) {
          {"error", std::string(MessageOf(status))}});
 }
 
-absl::StatusOr<std::unique_ptr<ClusterLoad>> MakeLoad(const SoakLoadOptions& options,
-                                                      bool has_transactions) {
-  if (has_transactions) return BankLoad::Make(options, PrintViolation);
-  return SoakLoad::Make(options, PrintViolation);
-}
-
 int Run(const SoakLoadOptions& options, bool has_transactions) {
-  auto load = MakeLoad(options, has_transactions);
+  auto load = (has_transactions ? MakeBankLoad : MakeSoakLoad)(options, PrintViolation);
   if (!load.ok()) {
     std::cerr << "tinykv-soak-load: " << MessageOf(load.status()) << '\n';
     return 2;

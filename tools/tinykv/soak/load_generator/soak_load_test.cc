@@ -1,7 +1,5 @@
 // These tests run the load against a store in memory. The load must report all wrong answers, and
 // no correct ones.
-#include "tools/tinykv/soak/load_generator/soak_load.h"
-
 #include <gtest/gtest.h>
 
 #include <memory>
@@ -10,7 +8,9 @@
 
 #include "common/base/mutex.h"
 #include "common/base/status.h"
+#include "common/client/raw_client.h"
 #include "graders/fakes/toy_store.h"
+#include "tools/tinykv/soak/load_generator/cluster_load.h"
 #include "tools/tinykv/soak/load_generator/soak_values.h"
 
 namespace tinykv::soak {
@@ -21,15 +21,15 @@ constexpr uint32_t kKeys = 40;
 class Load : public testing::Test {
  protected:
   Load() {
-    auto load = SoakLoad::Make({.addresses = store_->address(),
-                                .keys = kKeys,
-                                .workers = 4,
-                                .calls_per_second = 20'000,
-                                .value_bytes_max = 500},
-                               [this](const std::string& what) {
-                                 MutexLock lock(mutex_);
-                                 violations_.push_back(what);
-                               });
+    auto load = MakeSoakLoad({.addresses = store_->address(),
+                              .keys = kKeys,
+                              .workers = 4,
+                              .calls_per_second = 20'000,
+                              .value_bytes_max = 500},
+                             [this](const std::string& what) {
+                               MutexLock lock(mutex_);
+                               violations_.push_back(what);
+                             });
     EXPECT_TRUE(load.ok()) << load.status();
     load_ = *std::move(load);
     load_->Start();
@@ -45,7 +45,7 @@ class Load : public testing::Test {
   Mutex mutex_;
   std::vector<std::string> violations_;
   std::unique_ptr<ToyStore> store_ = std::make_unique<ToyStore>();
-  std::unique_ptr<SoakLoad> load_;
+  std::unique_ptr<ClusterLoad> load_;
 };
 
 TEST_F(Load, AcceptsACorrectStore) {
@@ -100,8 +100,8 @@ TEST_F(Load, ContinuesAfterTemporaryErrors) {
 }
 
 TEST(LoadOptions, AreChecked) {
-  const auto load = SoakLoad::Make({.addresses = "127.0.0.1:1", .keys = 3, .workers = 4},
-                                   [](const std::string&) {});
+  const auto load = MakeSoakLoad({.addresses = "127.0.0.1:1", .keys = 3, .workers = 4},
+                                 [](const std::string&) {});
   ASSERT_FALSE(load.ok());
   EXPECT_EQ(MessageOf(load.status()),
             "keys: 3 are not enough for 4 workers, each of which has its own");
