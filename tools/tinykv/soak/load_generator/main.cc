@@ -98,6 +98,7 @@ int Main(int argc, char** argv) {
   CLI::App app("Loads a cluster and checks every answer. ./tinykv soak starts it.",
                "tinykv-soak-load");
   app.set_version_flag("--version", VersionLine(app.get_name()));
+  app.option_defaults()->always_capture_default();
   SoakLoadOptions options;
   bool has_transactions = false;
   std::string deadline = "10s";
@@ -106,35 +107,23 @@ int Main(int argc, char** argv) {
   app.add_option("--address", options.addresses, "all stores, separated by commas")->required();
   app.add_option("--schedulers", options.schedulers, "all schedulers, separated by commas");
   app.add_option("--transactions", has_transactions,
-                 "transfer money between accounts, instead of writing raw keys")
-      ->capture_default_str();
-  app.add_option("--locks", options.takes_locks, "make a third of the transactions pessimistic")
-      ->capture_default_str();
-  app.add_option("--serializable", options.is_serializable, "make all transactions serializable")
-      ->capture_default_str();
+                 "transfer money between accounts, instead of writing raw keys");
+  app.add_option("--locks", options.takes_locks, "make a third of the transactions pessimistic");
+  app.add_option("--serializable", options.is_serializable, "make all transactions serializable");
   app.add_option("--keys", options.keys, "keys that are written again and again, or accounts")
-      ->check(CLI::Range(1, 10000000))
-      ->capture_default_str();
-  app.add_option("--workers", options.workers, "calls at a time")
-      ->check(CLI::Range(1, 1000))
-      ->capture_default_str();
+      ->check(CLI::Range(1, 10000000));
+  app.add_option("--workers", options.workers, "calls at a time")->check(CLI::Range(1, 1000));
   app.add_option("--rate", options.calls_per_second, "calls per second; half of them write")
-      ->check(CLI::Range(1, 1000000))
-      ->capture_default_str();
+      ->check(CLI::Range(1, 1000000));
   app.add_option("--value-bytes", options.value_bytes_max, "bytes of the largest value")
-      ->check(CLI::Range(100, 1 << 20))
-      ->capture_default_str();
+      ->check(CLI::Range(100, 1 << 20));
   const auto check_time = [](const std::string& text) {
     return std::string(ParseDuration(text).status().message());
   };
-  app.add_option("--deadline", deadline, "time after which a call gives up")
-      ->check(check_time)
-      ->capture_default_str();
+  app.add_option("--deadline", deadline, "time after which a call gives up")->check(check_time);
   app.add_option("--rest", rest, "time without writes to a key after a call without an answer")
-      ->check(check_time)
-      ->capture_default_str();
-  app.add_option("--seed", options.seed, "determines keys, values and pauses")
-      ->capture_default_str();
+      ->check(check_time);
+  app.add_option("--seed", options.seed, "determines keys, values and pauses");
   app.add_option("--history", history_path, "write a history in Jepsen's format to this file");
   CLI11_PARSE(app, argc, argv);
   options.deadline = ParseDuration(deadline).value();

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "common/base/check.h"
+#include "common/base/coding.h"
 #include "common/base/random.h"
 #include "common/base/status.h"
 
@@ -45,24 +46,17 @@ std::string ValueOf(uint32_t key, uint64_t sequence, uint32_t bytes_max) {
   const uint64_t more = bytes_max - kValueBytesMin + 1;
   const uint64_t bytes = kValueBytesMin + std::min(random.Uniform(more), random.Uniform(more));
   std::string value = Concat(key, ' ', sequence, ' ');
-  while (value.size() < bytes) {
-    uint64_t bits = random.Next();
-    for (int i = 0; i < 8 && value.size() < bytes; ++i, bits >>= 8) {
-      value.push_back(static_cast<char>(bits & 0xff));
-    }
-  }
+  while (value.size() < bytes) PutFixed64(&value, random.Next());
+  value.resize(bytes);
   return value;
 }
 
 absl::StatusOr<uint64_t> ParseValue(uint32_t key, std::string_view value, uint32_t bytes_max) {
   const size_t first = value.find(' ');
   const size_t second = first == value.npos ? value.npos : value.find(' ', first + 1);
-  if (second == value.npos) {
-    return DataLoss("a value of ", value.size(), " bytes that was never written: ", Quote(value));
-  }
   const auto of = ParseNumber<uint32_t>(value.substr(0, first));
   const auto sequence = ParseNumber<uint64_t>(value.substr(first + 1, second - first - 1));
-  if (!of || !sequence) {
+  if (second == value.npos || !of || !sequence) {
     return DataLoss("a value of ", value.size(), " bytes that was never written: ", Quote(value));
   }
   if (*of != key) return DataLoss("the value of write ", *sequence, " to another key, ", *of);
