@@ -49,7 +49,7 @@ class Bank {
   // Reads and checks the whole bank as it is now. Errors: those of snapshots.
   absl::Status Audit();
 
-  // Reads the bank as an Audit() in the last five minutes has seen it, and checks that it is still
+  // Reads the bank as an Audit() in the last 30 seconds has seen it, and checks that it is still
   // the same. Does nothing if there was no such audit. Errors: those of snapshots.
   absl::Status AuditPast(Random& random);
 
