@@ -4,6 +4,7 @@ import contextlib
 import statistics
 import subprocess
 import time
+from argparse import Namespace
 from collections.abc import Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass
@@ -35,16 +36,6 @@ class Row:
 
     def __str__(self) -> str:
         return f"{self.measurement:<48} {self.value:7.3g}"
-
-
-@dataclass(frozen=True)
-class Sizes:
-    """The sizes of the measurements."""
-
-    backlog: int  # the records of the larger one
-    regions: int
-    rounds: int
-    seconds: int  # of each round
 
 
 class Subject:
@@ -99,8 +90,8 @@ class Subject:
         return self.generator.receive(seconds + 120)
 
 
-def measure(programs: Path, folder: Path, sizes: Sizes) -> list[Row]:
-    """Returns the results."""
+def measure(programs: Path, folder: Path, sizes: Namespace) -> list[Row]:
+    """Returns the results. `sizes` has the flags of the command."""
     rows = []
     for part in (under_load, with_backlog, with_regions):
         with contextlib.ExitStack() as stack:
@@ -109,7 +100,7 @@ def measure(programs: Path, folder: Path, sizes: Sizes) -> list[Row]:
 
 
 def under_load(
-    programs: Path, folder: Path, sizes: Sizes, stack: contextlib.ExitStack
+    programs: Path, folder: Path, sizes: Namespace, stack: contextlib.ExitStack
 ) -> list[Row]:
     """Compares two clusters. One would not do, because a stream leaves an index in the stores.
 
@@ -134,13 +125,13 @@ def under_load(
 
 
 def with_backlog(
-    programs: Path, folder: Path, sizes: Sizes, stack: contextlib.ExitStack
+    programs: Path, folder: Path, sizes: Namespace, stack: contextlib.ExitStack
 ) -> list[Row]:
     """Loads records while the backup is stopped, and lets it catch up."""
     subject, file, peaks = Subject(programs, folder, stack), folder / "records.tsv", []
     with subject.following():
         pass
-    for records in (sizes.backlog // 10, sizes.backlog):
+    for records in (sizes.records // 10, sizes.records):
         write_records(file, records, seed=records)
         with Step(f"catching up with {records:,} records") as step:
             subject.cluster.ctl.insist("load", "--format", "dump", file)
@@ -151,7 +142,7 @@ def with_backlog(
 
 
 def with_regions(
-    programs: Path, folder: Path, sizes: Sizes, stack: contextlib.ExitStack
+    programs: Path, folder: Path, sizes: Namespace, stack: contextlib.ExitStack
 ) -> list[Row]:
     """Lets one client write to one of many regions."""
     subject = Subject(programs, folder, stack)

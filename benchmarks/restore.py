@@ -45,8 +45,7 @@ def bench(workspace: Workspace, words: Sequence[str]) -> int:
         if options.only != "continuous":
             rows = measure(programs, folder, options.records)
         if options.only != "full":
-            sizes = (options.records, options.regions, options.rounds, options.seconds)
-            followed = continuous.measure(programs, folder, continuous.Sizes(*sizes))
+            followed = continuous.measure(programs, folder, options)
     if rows:
         print_rows(rows)
     for row in followed:

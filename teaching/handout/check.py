@@ -94,15 +94,6 @@ NOT_IN_IT = "not in its program"
 
 
 @dataclass(frozen=True)
-class Options:
-    """The flags of ./tinykv handout --check."""
-
-    only: str | None = None
-    seeds: int = SEEDS
-    json: Path | None = None
-
-
-@dataclass(frozen=True)
 class Variant:
     """A hand-out to grade. `hole` is the only open hole, or the only filled one.
 
@@ -185,8 +176,8 @@ class Graded:
     findings: list[str] = field(default_factory=list)
 
 
-def run(workspace: Workspace, options: Options) -> int:
-    """Runs the proofs and prints the result. Returns the exit status."""
+def run(workspace: Workspace, only: str | None, seeds: int, json: Path | None) -> int:
+    """Runs all proofs or `only` one, and prints the result. Returns the exit status."""
     reference = read_reference(workspace)
     holes = [hole.id for found in holes_of(reference).values() for hole in found]
     track = [one.id for one in exercises_of(reference, TRACK_MANIFEST)]
@@ -196,15 +187,15 @@ def run(workspace: Workspace, options: Options) -> int:
     if findings:
         raise Failure(f"{points.MANIFEST} and the holes disagree; see above", "\n".join(findings))
     classes = [one.id for one in exercises_of(reference, open_classes.MANIFEST)]
-    wanted = [one for one in variants(holes, classes) if options.only in (None, one.proof)]
+    wanted = [one for one in variants(holes, classes) if only in (None, one.proof)]
     wanted = [one for one in wanted if track or not one.course.tracks]
     wanted = [one for one in wanted if one.course.through < tasks[-1].part[0] or one.proof != "stages"]
-    graded = prove(Bench(workspace, reference), wanted, tasks, options.seeds)
+    graded = prove(Bench(workspace, reference), wanted, tasks, seeds)
     findings += [finding for one in graded for finding in one.findings]
     show(holes, tasks, graded, findings)
-    if options.json is not None:
+    if json is not None:
         report = json_library.dumps(as_json(tasks, graded, findings), indent=1)
-        options.json.write_text(report + "\n", encoding="utf-8")
+        json.write_text(report + "\n", encoding="utf-8")
     return 1 if findings else 0
 
 

@@ -115,7 +115,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     if read.repository and not read.update:
         parser.error("--repository requires --update")
     if read.check:
-        return check.run(workspace, check.Options(read.only, read.seeds or check.SEEDS, read.json))
+        return check.run(workspace, read.only, read.seeds or check.SEEDS, read.json)
     if not read.update:
         course = chosen_course(workspace, parser, read, Course())
         write(workspace, read.folder, read.release, course)

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+import argparse
 import contextlib
 import fcntl
 import os
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, fields
 from pathlib import Path
 
 from tinykv.console import Failure, say
@@ -61,20 +61,6 @@ teaching/planted-bugs/equivalent/. --json FILE then gets {"generated": [{"file",
 "name", "number", "equivalent", "reached", "task", "how", "seed"}]}; "hole" may be a class."""
 
 
-@dataclass(frozen=True)
-class Options:
-    """The flags of the command."""
-
-    ids: Sequence[str] = ()
-    folder: Path | None = None
-    changed: str | None = None
-    rotation: int | None = None
-    jobs: int = 1
-    seeds: int | None = None
-    json: Path | None = None
-    variants: bool = False
-
-
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv mutants with the flags in `words`."""
     parser.epilog = HELP
@@ -123,11 +109,8 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
             parser.error("--generate excludes --from, --changed, --rotation, --rebase, --variants")
         if read.list:
             return score.print_list(workspace, read.ids)
-        choice = score.Choice(
-            read.ids, read.own_part, read.equivalent, read.jobs, read.seeds, read.json
-        )
         with locked(workspace) as folder:
-            return score.run(workspace, folder, choice)
+            return score.run(workspace, folder, read)
     if read.own_part or read.equivalent:
         parser.error("--own-part and --equivalent require --generate")
     if read.folder and not read.folder.is_dir():
@@ -138,13 +121,12 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         return print_patch(Patches(workspace, read.folder).select([read.patch])[0])
     if read.rebase:
         return rebase.run(workspace, Patches(workspace, read.folder), read.rebase, read.ids)
-    options = Options(*(getattr(read, field.name) for field in fields(Options)))
     if read.list:
-        return print_list(selected(workspace, options))
-    return run(workspace, options)
+        return print_list(selected(workspace, read))
+    return run(workspace, read)
 
 
-def selected(workspace: Workspace, options: Options) -> list[Mutant]:
+def selected(workspace: Workspace, options: argparse.Namespace) -> list[Mutant]:
     """Returns the mutants that the options select."""
     patches = Patches(workspace, options.folder)
     mutants = [one for one in patches.select(options.ids) if one.is_variant or not options.variants]
@@ -155,7 +137,7 @@ def selected(workspace: Workspace, options: Options) -> list[Mutant]:
     return choose(workspace, patches, mutants, options.changed, options.rotation)
 
 
-def run(workspace: Workspace, options: Options) -> int:
+def run(workspace: Workspace, options: argparse.Namespace) -> int:
     """Runs the mutants and reports the results, also those of an interrupted run."""
     if options.json:
         options.json.write_text("")  # If the command fails, no old result remains.

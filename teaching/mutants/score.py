@@ -1,9 +1,9 @@
 """Runs the generated mutants, and reports how many of them the graders of each part kill."""
 
+import argparse
 import json
 import tomllib
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
 from pathlib import Path
 
 from tinykv.console import Failure, Step, say
@@ -17,18 +17,6 @@ from .generated import Fate, Generated, GeneratedTrials, generate, select
 EQUIVALENT = "teaching/planted-bugs/equivalent"
 KILLED_PERCENT_MIN = 99
 COLUMNS = ("part", "mutants", "equivalent", "killed", "by the part", "survived", "branches")
-
-
-@dataclass(frozen=True)
-class Choice:
-    """The flags of ./tinykv mutants --generate."""
-
-    words: Sequence[str] = ()  # Stages, parts and holes.
-    own_part: bool = False
-    equivalent: bool = False
-    jobs: int = 1
-    seeds: int | None = None
-    json: Path | None = None
 
 
 def read_equivalent(workspace: Workspace, mutants: Sequence[Generated]) -> set[Generated]:
@@ -65,11 +53,11 @@ def print_list(workspace: Workspace, words: Sequence[str]) -> int:
     return 0
 
 
-def run(workspace: Workspace, folder: Path, choice: Choice) -> int:
-    """Grades the mutants in `folder`, and prints the table. Returns the exit status."""
+def run(workspace: Workspace, folder: Path, choice: argparse.Namespace) -> int:
+    """Grades the mutants that the flags choose, and prints the table. Returns the exit status."""
     tree, everything = generate(read_reference(workspace))
     equivalent = read_equivalent(workspace, everything)
-    mutants = select(everything, choice.words)
+    mutants = select(everything, choice.ids)
     manifest = points.load(workspace)
     parts = {mutant.part for mutant in (mutants if choice.own_part else everything)}
     trials = GeneratedTrials(workspace, folder, tree, manifest, choice.seeds)

@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-import contextlib
-import io
 import json
 import sys
 from unittest import mock
 
 from teaching.handout import check
-from teaching.handout.check import Options
-from tests.tools.helpers import ScratchTest
+from tests.tools.helpers import ScratchTest, with_output
 from tinykv.console import Failure
 
 SOURCE = """\
@@ -90,6 +87,9 @@ class AblationTest(ScratchTest):
         self.manifest(twice=["1-twice"], thrice=["1-twice", "1-thrice"])
         self.script()
         self.enterContext(mock.patch.object(check, "INSPECT", "pass"))  # Nothing is compiled.
+        self.enterContext(mock.patch("tinykv.setup.ensure"))
+        self.enterContext(mock.patch("tinykv.setup.ensure_linters"))
+        self.enterContext(mock.patch("tests.lint.checks.clang_format", return_value=[]))
 
     def manifest(self, **tasks: list[str]) -> None:
         tables = [
@@ -101,17 +101,11 @@ class AblationTest(ScratchTest):
         named = {f"1-{task}": found for task, found in beyond.items()}
         self.file("tinykv", SCRIPT.replace("BEYOND", repr(named), 2)).chmod(0o755)
 
-    def check(self, **options) -> tuple[int, str, dict]:
+    def check(self, only: str | None = None) -> tuple[int, str, dict]:
         """Runs the command. Returns its exit status, its output and its JSON file."""
-        report = self.root / "build" / "report.json"
-        report.parent.mkdir(exist_ok=True)
-        with contextlib.ExitStack() as patches:
-            patches.enter_context(mock.patch("tinykv.setup.ensure"))
-            patches.enter_context(mock.patch("tinykv.setup.ensure_linters"))
-            patches.enter_context(mock.patch("tests.lint.checks.clang_format", return_value=[]))
-            text = patches.enter_context(contextlib.redirect_stdout(io.StringIO()))
-            code = check.run(self.workspace, Options(json=report, **options))
-        return code, text.getvalue(), json.loads(report.read_text(encoding="utf-8"))
+        report = self.file("build/report.json")
+        code, text = with_output(check.run, self.workspace, only, check.SEEDS, report)
+        return code, text, json.loads(report.read_text(encoding="utf-8"))
 
     def test_a_flag_for_our_own_code_is_found(self) -> None:
         with mock.patch.object(check, "INSPECT", "raise SystemExit('a.cc uses ptrace')"):

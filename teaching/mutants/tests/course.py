@@ -11,9 +11,8 @@ import sys
 from pathlib import Path
 from unittest import mock
 
-from teaching.mutants import command
-from teaching.mutants.command import Options
 from tests.tools.helpers import ScratchTest
+from tinykv import cli
 
 SOURCE = """\
 int Twice(int x) {
@@ -122,19 +121,16 @@ class MutantsTest(ScratchTest):
     def mutant(self, id_: str, head: str, diff: str) -> Path:
         return self.file(f"teaching/planted-bugs/{id_}.patch", f"Bug: sums are off\n{head}\n\n{diff}")
 
-    def run_all(self, *ids: str, **options) -> tuple[int, str, list[dict]]:
+    def run_all(self, *words: str) -> tuple[int, str, list[dict]]:
         """Runs the command. Returns its exit status, its output and its JSON file."""
-        report = self.root / "build" / "report.json"
-        report.parent.mkdir(exist_ok=True)
-        with contextlib.ExitStack() as stack:
-            stack.enter_context(mock.patch.dict(os.environ))
+        report = self.file("build/report.json")
+        with mock.patch.dict(os.environ), contextlib.redirect_stdout(io.StringIO()) as self.printed:
             os.environ.pop("RC_PARAMS", None)
-            self.printed = stack.enter_context(contextlib.redirect_stdout(io.StringIO()))
-            code = command.run(self.workspace, Options(ids, json=report, **options))
+            code = cli.dispatch(self.workspace, ["mutants", *words, f"--json={report}"])
         return code, self.printed.getvalue(), json.loads(report.read_text())["mutants"]
 
-    def run_one(self, head: str, diff: str, **options) -> tuple[int, str, dict]:
+    def run_one(self, head: str, diff: str, *flags: str) -> tuple[int, str, dict]:
         self.mutant("S01", head, diff)
-        code, text, found = self.run_all(**options)
+        code, text, found = self.run_all(*flags)
         self.assertEqual([one["id"] for one in found], ["S01"])
         return code, text, found[0]

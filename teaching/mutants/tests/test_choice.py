@@ -98,6 +98,6 @@ class ChoiceTest(MutantsTest):
         self.assertIn("is not a commit of this repository, so only a sample", text)
 
     def test_the_command_runs_the_selection(self) -> None:
-        code, text, found = self.run_all(changed="HEAD", rotation=2)
+        code, text, found = self.run_all("--changed=HEAD", "--rotation=2")
         self.assertEqual([one["id"] for one in found], ["S12", "S22", "S33"])
         self.assertEqual(code, 1, text)  # No task covers lsm/other.cc.

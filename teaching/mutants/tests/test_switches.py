@@ -1,11 +1,10 @@
 """Runs many bugs from one build, in a small course whose grader is really compiled."""
 
-import contextlib
-import io
 import json
 from unittest import mock
 
-from teaching.mutants import command, score, trials
+from teaching.mutants import trials
+from tests.tools.helpers import run_tinykv
 from tinykv.switches import HEADER
 from tinykv.workspace import here
 
@@ -80,7 +79,7 @@ class SwitchesTest(MutantsTest):
             old = "  return Twice(x) + x;" if "Twice" in line else "  return x + x;"
             entries.append(f"Right {id_}: sums\nTasks: 1-*\nFile: lsm/sums.cc\n-{old}\n+  {line}\n")
         self.file("teaching/planted-bugs/1.bugs", "\n".join(entries))
-        code, text, bugs = self.run_all(variants=True)
+        code, text, bugs = self.run_all("--variants")
         self.assertIn(f"building {len(new_lines)} mutants at once", text)
         found = json.loads((self.root / "build/report.json").read_text())["variants"]
         self.assertEqual((code, bugs), (any(one["task"] for one in found), []))
@@ -103,8 +102,5 @@ class SwitchesTest(MutantsTest):
     def test_generated_mutants_are_built_and_graded(self):
         hole = "  // >>> SOLUTION 1-twice: add\n  return x + x;\n  // <<< SOLUTION\n"
         self.file("lsm/sums.cc", INCLUDE + SOURCE.replace("  return x + x;\n", hole))
-        with contextlib.redirect_stdout(io.StringIO()) as printed:
-            with command.locked(self.workspace) as folder:
-                code = score.run(self.workspace, folder, score.Choice())
-        self.assertIn("1 of 1 mutants were killed: 100.0 %", printed.getvalue())
-        self.assertEqual(code, 0)
+        printed = run_tinykv(self.workspace, "mutants", "--generate")
+        self.assertIn("1 of 1 mutants were killed: 100.0 %", printed)

@@ -10,9 +10,8 @@ from pathlib import Path
 from unittest import mock
 
 from teaching.mutants import command, trial_tree
-from teaching.mutants.command import Options
 from teaching.mutants.patches import apply
-from tests.tools.helpers import printed
+from tests.tools.helpers import run_tinykv
 from tinykv.console import Failure, UsageError
 from tinykv.grade import verdicts
 from tinykv.grade.task_process import Ended, Interrupted
@@ -80,7 +79,7 @@ class VerdictTest(MutantsTest):
         self.assertIn("patch failed: lsm/sums.cc:1", found["sentence"])
 
     def test_the_seeds_are_passed_to_the_graders(self) -> None:
-        _, _, found = self.run_one("Tasks: 1-twice", TWICE, seeds=9)
+        _, _, found = self.run_one("Tasks: 1-twice", TWICE, "--seeds=9")
         self.assertEqual(found["seed"], 9)
 
     def test_a_reference_that_does_not_pass_proves_nothing(self) -> None:
@@ -94,7 +93,7 @@ class VerdictTest(MutantsTest):
         self.mutant("S03", "Tasks: 1-twice 1-thrice", TWICE)
         self.mutant("S01", "Tasks: 1-thrice", THRICE)
         self.file("teaching/planted-bugs/pairs.txt", "# both\nS01+S03  # at once\n")
-        code, text, found = self.run_all(jobs=2)
+        code, text, found = self.run_all("--jobs=2")
         self.assertEqual(code, 0, text)
         names = [(one["id"], one["task"], one["also"]) for one in found]
         expected = [
@@ -129,12 +128,11 @@ class VerdictTest(MutantsTest):
         harmless = patch("int Thrice(int x) {", "int Thrice(int x) {  // fine")
         self.file("build/other/style.patch", f"Right: z\nTasks: 1-twice\n\n{harmless}")
         self.file("build/other/pairs.txt", "student+second\n")
-        code, text, found = self.run_all(folder=other)
+        code, text, found = self.run_all(f"--from={other}")
         ids = ["second", "student", "student+second"]
         self.assertEqual((code, [one["id"] for one in found]), (0, ids), text)
         self.assertIn("3 of 3 mutants killed, 1 of 1 correct solutions accepted", text)
-        chosen = command.selected(self.workspace, Options(folder=other))
-        listed = printed(command.print_list, chosen)
+        listed = run_tinykv(self.workspace, "mutants", "--from", other, "--list")
         self.assertIn("student+second  x; y\n", listed)
         self.assertIn("must pass: 1-twice\n", listed)
 
@@ -186,16 +184,16 @@ class VerdictTest(MutantsTest):
         self.assertTrue(self.grades_the_reference())
         self.mutant("S03", "Tasks: 1-twice", TWICE)
         self.assertFalse(self.grades_the_reference())
-        self.assertFalse(self.grades_the_reference("S03+S01", "S01", jobs=2))
+        self.assertFalse(self.grades_the_reference("S03+S01", "S01", "--jobs=2"))
         other = self.file("other/new.patch", f"Bug: x\nTasks: 1-twice\n\n{TWICE}").parent
-        self.assertFalse(self.grades_the_reference(folder=other))
-        self.assertTrue(self.grades_the_reference(seeds=9))
+        self.assertFalse(self.grades_the_reference(f"--from={other}"))
+        self.assertTrue(self.grades_the_reference("--seeds=9"))
         self.assertFalse(self.grades_the_reference())
         self.file("lsm/sums.cc", f"{SOURCE}// Changed.\n")
         self.assertTrue(self.grades_the_reference())
 
-    def grades_the_reference(self, *ids: str, **options) -> bool:
-        text = self.run_all(*ids, **options)[1]
+    def grades_the_reference(self, *words: str) -> bool:
+        text = self.run_all(*words)[1]
         graded = "grading the tree without bugs" in text
         self.assertNotEqual(graded, "has not changed since it passed" in text)
         return graded
@@ -233,7 +231,7 @@ class TestProgramTest(MutantsTest):
         self.assertEqual((found["how"], found["seed"]), ("wrong", None))
         sentence = "expected 2, found 3 with seed=1 max_success=300 noshrink=1"
         self.assertEqual(found["sentence"], sentence)
-        _, _, found = self.run_one("Tests: sum_test", self.sum_is(3), seeds=9)
+        _, _, found = self.run_one("Tests: sum_test", self.sum_is(3), "--seeds=9")
         self.assertIn("max_success=9 ", found["sentence"])
 
     def test_the_simulation_runs_its_load_tests_last_and_with_their_usual_seeds(self) -> None:
