@@ -6,11 +6,11 @@ has changed. After an interrupted run, restore() repairs it.
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import json
 import os
 import re
-import shutil
 import subprocess
 import tempfile
 import threading
@@ -23,6 +23,7 @@ from tinykv import gtest_report
 from tinykv.console import duration
 from tinykv.files import listed
 from tinykv.grade import task_process, verdicts
+from tinykv.grade.export import STEP_SUMMARY
 from tinykv.grade.grader import Options, Runner
 from tinykv.grade.points import Task
 from tinykv.grade.report import first_error, first_errors
@@ -171,7 +172,8 @@ class TrialTree:
         """Runs ./tinykv grade in this tree."""
         report = self.root / REPORT
         report.unlink(missing_ok=True)
-        command = ["./tinykv", "grade", "--preset", PRESET, "--json", REPORT]
+        command = ["env", "-u", STEP_SUMMARY]  # No mutant belongs in a GitHub workflow's summary.
+        command += ["./tinykv", "grade", "--preset", PRESET, "--json", REPORT]
         command += [word for task in tasks for word in ("--only", task)]
         self._call(name, [*command, *flags])
         try:
@@ -197,10 +199,10 @@ class TrialTree:
                 process_group=0,
             )
             try:
-                while (status := patiently(child)) is None:
-                    if self._stop.is_set():
-                        raise Interrupted
-                return status
+                while not self._stop.is_set():
+                    with contextlib.suppress(subprocess.TimeoutExpired):
+                        return child.wait(POLL_SECONDS)
+                raise Interrupted
             except BaseException:
                 end(child)
                 raise
@@ -221,23 +223,17 @@ class TrialTree:
 
     def _run_cases(self, program: str, settings: Sequence[str], limit: int) -> Found:
         """Runs a test program for up to `limit` seconds, with `settings` in its environment."""
-        results = Path(tempfile.mkdtemp(prefix=f"{program}-", dir=self._logs))
-        try:
+        with tempfile.TemporaryDirectory(prefix=f"{program}-", dir=self._logs) as results:
+            words = ["env", *settings, f"GTEST_OUTPUT=xml:{results}/"]
             ended = task_process.run(
-                [
-                    *("env", *settings),
-                    *(f"GTEST_OUTPUT=xml:{results}/", self._workspace.program(PRESET, program)),
-                    "--gtest_fail_fast",
-                ],
+                [*words, self._workspace.program(PRESET, program), "--gtest_fail_fast"],
                 cwd=self.root,
                 limit_seconds=limit,
                 stop=self._stop,
                 result_flag=None,
             )
-            found = found_of_test(program, ended, results, limit)
-            return replace(found, sentence=self._relative(found.sentence))
-        finally:
-            shutil.rmtree(results, ignore_errors=True)
+            found = found_of_test(program, ended, Path(results), limit)
+        return replace(found, sentence=self._relative(found.sentence))
 
     def _relative(self, text: str) -> str:
         """Returns `text` with relative paths. They may begin with this tree or the checkout."""
@@ -289,14 +285,6 @@ def sentence_of(message: str) -> str:
             said = [said[calls[-1] + 1], f"({said[0]})"]
     text = " ".join(said)
     return text if len(text) <= SENTENCE_LENGTH_MAX else text[: SENTENCE_LENGTH_MAX - 1] + "…"
-
-
-def patiently(child: subprocess.Popen) -> int | None:
-    """Waits for a short time. Returns the exit status of a child, or None if it still runs."""
-    try:
-        return child.wait(POLL_SECONDS)
-    except subprocess.TimeoutExpired:
-        return None
 
 
 def end(child: subprocess.Popen) -> None:

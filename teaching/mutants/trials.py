@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 import os
 import threading
@@ -57,27 +56,26 @@ class Trials:
         for log in self._logs.glob("*.log"):
             log.unlink()
         del self._trees[len(mutants) :]
-        with private():
-            self._build_reference(mutants)
-            if others := [mutant for mutant in mutants if not mutant.is_variant]:
-                self._check_reference(others)
-            decided = set()
-            for outcome in self._outcomes_in_shared_build(mutants):
-                decided.add(outcome.mutant)
-                yield outcome
-            rest = [mutant for mutant in mutants if mutant not in decided]
-            free = list(self._trees)
+        self._build_reference(mutants)
+        if others := [mutant for mutant in mutants if not mutant.is_variant]:
+            self._check_reference(others)
+        decided = set()
+        for outcome in self._outcomes_in_shared_build(mutants):
+            decided.add(outcome.mutant)
+            yield outcome
+        rest = [mutant for mutant in mutants if mutant not in decided]
+        free = list(self._trees)
 
-            def try_one(mutant: Mutant) -> Outcome:
-                tree = free.pop()  # There are as many trees as threads.
-                try:
-                    return self._try(tree, mutant)
-                finally:
-                    free.append(tree)
+        def try_one(mutant: Mutant) -> Outcome:
+            tree = free.pop()  # There are as many trees as threads.
+            try:
+                return self._try(tree, mutant)
+            finally:
+                free.append(tree)
 
-            with thread_pool(len(self._trees), self._stop) as pool:
-                for future in as_completed([pool.submit(try_one, mutant) for mutant in rest]):
-                    yield future.result()
+        with thread_pool(len(self._trees), self._stop) as pool:
+            for future in as_completed([pool.submit(try_one, mutant) for mutant in rest]):
+                yield future.result()
 
     def _outcomes_in_shared_build(self, mutants: Sequence[Mutant]) -> Iterator[Outcome]:
         """Builds many mutants at once. Yields the variants, and the bugs that are killed."""
@@ -267,18 +265,6 @@ class PassedBefore:
         self._passed.setdefault(self._with, []).extend(names)
         content = {"reference": self._reference, "passed": self._passed}
         write_atomically(self._file, json.dumps(content))
-
-
-@contextlib.contextmanager
-def private() -> Iterator[None]:
-    """Prevents graders from writing to the summary of a GitHub workflow."""
-    before = dict(os.environ)
-    os.environ.pop("GITHUB_STEP_SUMMARY", None)
-    try:
-        yield
-    finally:
-        os.environ.clear()
-        os.environ.update(before)
 
 
 def must_repeat(one: Found) -> bool:

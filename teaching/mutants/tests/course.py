@@ -42,7 +42,7 @@ limit_seconds = 10
 # The ./tinykv of the test course. It builds a test program by copying the script of the same name.
 # It reports a task as wrong if lsm/sums.cc lacks the line that belongs to the task in `lines`.
 SCRIPT = f"""#!{sys.executable}
-import json, pathlib, shutil, sys
+import json, os, pathlib, shutil, sys
 words = sys.argv[1:]
 if words[0] == "build":
     folder = pathlib.Path("build/release/bin")
@@ -55,6 +55,7 @@ if words[0] == "build":
             shutil.copy(source, folder / target)
             (folder / target).chmod(0o755)
     sys.exit()
+assert "GITHUB_STEP_SUMMARY" not in os.environ
 options = dict(zip(words[1::2], words[2::2]))
 tasks = [word for flag, word in zip(words, words[1:]) if flag == "--only"]
 source = pathlib.Path("lsm/sums.cc").read_text()
@@ -126,6 +127,7 @@ class MutantsTest(ScratchTest):
         report = self.file("build/report.json")
         with mock.patch.dict(os.environ), contextlib.redirect_stdout(io.StringIO()) as self.printed:
             os.environ.pop("RC_PARAMS", None)
+            os.environ["GITHUB_STEP_SUMMARY"] = os.devnull
             code = cli.dispatch(self.workspace, ["mutants", *words, f"--json={report}"])
         return code, self.printed.getvalue(), json.loads(report.read_text())["mutants"]
 
