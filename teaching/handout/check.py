@@ -30,7 +30,7 @@ from tinykv.console import GREEN, RED, Failure, Step, colour, say
 from tinykv.course import OPEN, Course
 from tinykv.grade import points, verdicts
 from tinykv.grade.points import Task
-from tinykv.gtest_report import Tally
+from tinykv.grade.verdicts import NOT_STARTED, PASSED
 from tinykv.holes import part_of
 from tinykv.process import follow
 from tinykv.workspace import Workspace, shown
@@ -87,7 +87,6 @@ INSPECT = (
 SEEDS = 8  # The number of seeds for each task.
 
 SIGNS = "+ passed, o not started, . not in its program, ! neither, ? not as expected"
-PASSED, NOT_STARTED = "passed", "not started"
 FAILED = "failed"  # Stands for each of verdicts.FAILURES.
 # The task is not part of the proof, such as a task of the engine for a hole of a stage.
 NOT_IN_IT = "not in its program"
@@ -192,7 +191,7 @@ def run(workspace: Workspace, only: str | None, seeds: int, json: Path | None) -
     wanted = [one for one in wanted if one.course.through < tasks[-1].part[0] or one.proof != "stages"]
     graded = prove(Bench(workspace, reference), wanted, tasks, seeds)
     findings += [finding for one in graded for finding in one.findings]
-    show(holes, tasks, graded, findings)
+    show(tasks, graded, findings)
     if json is not None:
         report = json_library.dumps(as_json(tasks, graded, findings), indent=1)
         json.write_text(report + "\n", encoding="utf-8")
@@ -305,7 +304,7 @@ class Bench:
         self._lay_out(switched_tree(self._reference, self._origin), self._switched)
         self._is_switched_ready = True
         with Step("building the hand-out with a switch at each hole"):
-            words = build_command(self._graders())
+            words = build_command([part.program for part in points.load(self._checkout).parts])
             built = self._tinykv(self._switched, "build-switched", words) == 0
         log = self._log("build-switched")
         if not built:
@@ -316,10 +315,6 @@ class Bench:
         """Reports if our own code in the students' files is taken for a forgery."""
         is_flagged = self._logged(tree, log, [sys.executable, "-c", INSPECT]) != 0
         return [f"honest code is flagged; see {self._log(log)}"] if is_flagged else []
-
-    def _graders(self) -> list[str]:
-        """Returns the programs that grade the parts."""
-        return [part.program for part in points.load(self._checkout).parts]
 
     def _lay_out(self, tree: Tree, workspace: Workspace) -> None:
         """Writes a tree that will be built."""
@@ -342,7 +337,8 @@ class Bench:
             if self._tinykv(self._handout, log, build_command(targets.get(variant.proof, []))) != 0:
                 found.append(f"the hand-out does not build; see {self._log(log)}")
         found += self._flags(self._handout, f"flags-{variant.level}{variant.course.through}")
-        found += findings_of(run_checks(quick_checks(self._released)))
+        for case in run_checks(quick_checks(self._released)).failed:
+            found += case.message.splitlines()
         for name in ("handout", "mutants"):
             if self._tinykv(self._handout, "hidden", [name, "-h"]) == 0:
                 found.append(f"the hand-out has the command {name}")
@@ -434,20 +430,10 @@ def counted(findings: Sequence[str]) -> str:
     return "1 finding" if len(findings) == 1 else f"{len(findings)} findings"
 
 
-def findings_of(tally: Tally) -> list[str]:
-    """Returns the messages of all failed cases."""
-    return [line for case in tally.failed for line in case.message.splitlines()]
-
-
-def show(
-    holes: Sequence[str],
-    tasks: Sequence[Task],
-    graded: Sequence[Graded],
-    findings: Sequence[str],
-) -> None:
+def show(tasks: Sequence[Task], graded: Sequence[Graded], findings: Sequence[str]) -> None:
     """Prints the tables and the findings."""
     for proof in PROOFS:
-        if rows := table(proof, holes, tasks, graded):
+        if rows := table(proof, tasks, graded):
             say("\n".join(["", *rows]))
     say()
     for finding in findings:
@@ -456,12 +442,7 @@ def show(
     say(colour(verdict, RED if findings else GREEN))
 
 
-def table(
-    proof: str,
-    holes: Sequence[str],
-    tasks: Sequence[Task],
-    graded: Sequence[Graded],
-) -> list[str]:
+def table(proof: str, tasks: Sequence[Task], graded: Sequence[Graded]) -> list[str]:
     """Returns a table of tasks and runs. SIGNS explains its cells."""
     runs = [one for one in graded if one.variant.proof == proof]
     if not runs:

@@ -16,6 +16,7 @@ from tinykv.cluster import server, state, up
 from tinykv.console import Failure, Step
 from tinykv.workspace import Workspace, here
 
+from tests.cluster.dead_client import curl_command, framed
 from tests.harness import CTL, Ctl, leader_address
 
 # A leader ends a transfer after one second. This only decides when the next attempt begins.
@@ -173,11 +174,9 @@ class Workload:
 
     def _send(self, region: dict[str, Any], name: str, request: bytes) -> bytes | None:
         """Makes one call of gRPC at the leader of a region. Returns the response, if it has one."""
-        words = ["curl", "-sS", "--noproxy", "*", "--http2-prior-knowledge", "--max-time", "20"]
-        words += ["-H", "content-type: application/grpc", "-H", "te: trailers"]
-        words += ["--data-binary", "@-", f"http://{leader_address(region)}/tinykvpb.TinyKv/{name}"]
-        frame = b"\0" + len(request).to_bytes(4, "big") + request
-        done = subprocess.run(words, input=frame, capture_output=True, check=False)
+        words = curl_command(leader_address(region), f"tinykvpb.TinyKv/{name}")
+        words += ["--max-time", "20"]
+        done = subprocess.run(words, input=framed(request), capture_output=True, check=False)
         self._ctl.last = done  # A timeout shows it.
         return done.stdout[5:] if done.stdout else None
 
