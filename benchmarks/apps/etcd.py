@@ -17,6 +17,7 @@ from tests.harness import NODES, Cluster, Server, free_addresses, wait_for
 
 MODULE = "go.etcd.io/etcd/server/v3"
 VERSION = "3.7.4"
+STATUS = "/v3/maintenance/status"
 
 # etcd keeps all versions of all values. With its default quota of 2 GiB, a run with large values
 # would fail.
@@ -68,19 +69,15 @@ def flags(
 
 
 def start(program: Path, folder: Path, stack: ExitStack) -> list[Server]:
-    """Starts three servers. Clients call the status address of each. `stack` ends them."""
+    """Starts three servers, and returns the leader first. Clients call their status addresses."""
     cluster = Cluster(program.parent, folder, stack)
     nodes = [cluster.add_server(f"etcd-{n + 1}", program.name) for n in range(NODES)]
     clients, peers = [node.status for node in nodes], free_addresses(NODES)
     for number, node in enumerate(nodes, 1):
         node.flags, node.env = flags(number, clients, peers, node.data), ENVIRONMENT
         node.spawn()
+    nodes.insert(0, nodes.pop(wait_for_leader(nodes) - 1))
     return nodes
-
-
-def status(client: Address) -> dict | None:
-    """Returns a server's status, or None if there is no valid answer."""
-    return server.ask_json(client, "POST", "/v3/maintenance/status", "{}")
 
 
 def agreed(reports: Sequence[dict | None]) -> int:
@@ -100,6 +97,6 @@ def wait_for_leader(nodes: Sequence[Server]) -> int:
             if node.process.poll() is not None:
                 how = f"ended with status {node.process.returncode} at its start"
                 raise Failure(f"{node.name} {how}", server.tail(node.log_file))
-        return agreed([status(node.status) for node in nodes])
+        return agreed([server.ask_json(node.status, "POST", STATUS, "{}") for node in nodes])
 
     return wait_for("etcd has elected a leader", find, lambda: server.tail(nodes[0].log_file))

@@ -75,7 +75,8 @@ def start(name: str, program: Path, folder: Path, stack: ExitStack, clients: int
     """Starts three servers of a peer in `folder`. `stack` ends them."""
     if name == POSTGRES:
         return start_postgres(program, folder, stack, clients, NODES)
-    return start_etcd(program, folder, stack)
+    nodes = etcd.start(program, folder, stack)
+    return Servers([str(node.status) for node in nodes], pids_of(nodes))
 
 
 def start_postgres(
@@ -99,10 +100,3 @@ def start_postgres(
         settings = {**shared, "listen_addresses": address.host, "port": str(address.port)}
         pids.append(postgres.serve(program.parent, home, settings, stack))
     return Servers(list(map(str, addresses)), pids)
-
-
-def start_etcd(program: Path, folder: Path, stack: ExitStack) -> Servers:
-    """Starts three servers of etcd, and waits for their leader."""
-    nodes = etcd.start(program, folder, stack)
-    nodes.insert(0, nodes.pop(etcd.wait_for_leader(nodes) - 1))
-    return Servers([str(node.status) for node in nodes], pids_of(nodes))

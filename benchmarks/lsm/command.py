@@ -6,11 +6,12 @@ import contextlib
 import platform
 import signal
 import subprocess
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 
 from tinykv import build, setup
 from tinykv.console import Failure, UsageError
+from tinykv.flags import Parser
 from tinykv.packages import LEVELDB
 from tinykv.workspace import Workspace
 
@@ -30,7 +31,7 @@ def bench(workspace: Workspace, words: Sequence[str]) -> int:
     status = run([program, *words, "--check"])
     if status != 0 or {"-h", "--help"} & set(words):
         return status
-    return measure(workspace.state, program, words, run)
+    return measure(workspace.state, program, words)
 
 
 def run(command: Sequence[str | Path]) -> int:
@@ -41,30 +42,20 @@ def run(command: Sequence[str | Path]) -> int:
     return UsageError.exit_code if status >= USAGE_ERRORS else status
 
 
-def values_of(flag: str, words: Sequence[str]) -> list[str]:
-    """Returns the values of a flag in a command line of the program."""
-    found: list[str] = []
-    for place, word in enumerate(words):
-        if word == flag:
-            found += words[place + 1 : place + 2]
-        elif word.startswith(f"{flag}="):
-            found.append(word.removeprefix(f"{flag}="))
-    return found
-
-
-def measure(state: Path, program: Path, words: Sequence[str], call: Callable[[list], int]) -> int:
-    """Installs the peers and passes a command line of lsm-bench to `call`. Returns its result.
+def measure(state: Path, program: Path, words: Sequence[str]) -> int:
+    """Installs the peers and runs lsm-bench. Returns the exit status for ./tinykv.
 
     The data is in a temporary folder below `state`, which is always removed.
     """
     peers = {"rocksdb": rocksdb_peer, "leveldb": leveldb_peer}
-    against = [name for names in values_of("--against", words) for name in names.split(",")]
+    parser = Parser()
+    parser.add_argument("--against", type=lambda text: text.split(","), action="extend", default=[])
     flags = []
-    for name in dict.fromkeys(against):
+    for name in dict.fromkeys(parser.parse_known_args(words)[0].against):
         flags += ["--peer", peers[name](state)]
     with contextlib.ExitStack() as stack:
         folder = temporary_folder(state, stack)
-        return call([program, *words, *flags, "--folder", str(folder)])
+        return run([program, *words, *flags, "--folder", str(folder)])
 
 
 # The flag --peer has the name of an engine, the file of its shared library, and its build.

@@ -7,9 +7,9 @@ for Java on Maven Central, which also contains the C API.
 from __future__ import annotations
 
 import hashlib
-import os
+import http.client
+import io
 import platform
-import shutil
 import urllib.request
 import zipfile
 from pathlib import Path
@@ -39,29 +39,21 @@ def library(folder: Path) -> Path:
     path = folder / VERSION / name
     if not path.exists():
         path.parent.mkdir(parents=True, exist_ok=True)
-        jar = path.with_suffix(".jar")
-        with Step(f"downloading RocksDB {VERSION}"):
-            download(jar)
-        unpack(jar, name, path)
-        jar.unlink()
+        draft = path.with_suffix(".new")  # The library appears only when it is complete.
+        with Step(f"downloading RocksDB {VERSION}"), zipfile.ZipFile(io.BytesIO(download())) as jar:
+            draft.write_bytes(jar.read(name))
+        draft.replace(path)
     return path
 
 
-def download(jar: Path) -> None:
+def download() -> bytes:
     """Downloads the jar and checks it. urllib uses the proxy that $https_proxy names."""
     try:
-        with urllib.request.urlopen(URL, timeout=TIMEOUT_SECONDS) as answer, jar.open("wb") as file:
-            shutil.copyfileobj(answer, file)
-    except OSError as error:
+        with urllib.request.urlopen(URL, timeout=TIMEOUT_SECONDS) as answer:
+            jar: bytes = answer.read()
+    except (OSError, http.client.IncompleteRead) as error:
         raise Failure(f"--against rocksdb: cannot download {URL}: {error}") from error
-    found = hashlib.sha256(jar.read_bytes()).hexdigest()
+    found = hashlib.sha256(jar).hexdigest()
     if found != SHA256:
         raise Failure(f"--against rocksdb: {URL} has the SHA-256 {found} instead of {SHA256}")
-
-
-def unpack(jar: Path, name: str, path: Path) -> None:
-    """Copies the file `name` of the jar to `path`, which appears only when it is complete."""
-    draft = path.with_suffix(".new")
-    with zipfile.ZipFile(jar) as archive, archive.open(name) as source, draft.open("wb") as file:
-        shutil.copyfileobj(source, file)
-    os.replace(draft, path)
+    return jar

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import contextlib
 import hashlib
-import io
 import platform
 import zipfile
 from unittest import mock
@@ -21,31 +19,19 @@ class LsmTest(ScratchTest):
         self.jar = self.root / "rocksdb.jar"
         with zipfile.ZipFile(self.jar, "w") as archive:
             archive.writestr(rocksdb.LIBRARIES[platform.machine()], "a library")
-        self.patch(rocksdb, "URL", self.jar.as_uri())
-        self.patch(rocksdb, "SHA256", hashlib.sha256(self.jar.read_bytes()).hexdigest())
-        self.state = self.root / ".tinykv"
-
-    def patch(self, module, name: str, value) -> None:
-        patch = mock.patch.object(module, name, value)
-        patch.start()
-        self.addCleanup(patch.stop)
+        digest = hashlib.sha256(self.jar.read_bytes()).hexdigest()
+        self.enterContext(mock.patch.multiple(rocksdb, URL=self.jar.as_uri(), SHA256=digest))
 
     def measure(self, *words: str) -> list[str]:
         """Returns the command line of lsm-bench."""
-        calls: list[list[str]] = []
-
-        def call(command: list) -> int:
-            calls.append([str(word) for word in command])
-            return 0
-
-        with contextlib.redirect_stdout(io.StringIO()):
-            self.assertEqual(lsm.measure(self.state, self.root / "lsm-bench", words, call), 0)
-        [command] = calls
-        return command
+        with mock.patch.object(lsm, "run", return_value=0) as run:
+            self.assertEqual(lsm.measure(self.workspace.state, self.root / "lsm-bench", words), 0)
+        run.assert_called_once()
+        return run.call_args.args[0]
 
     def test_without_peers_none_is_installed(self) -> None:
         self.assertEqual(self.measure("--rounds", "1")[1:4], ["--rounds", "1", "--folder"])
-        self.assertEqual(list(self.state.iterdir()), [])
+        self.assertEqual(list(self.workspace.state.iterdir()), [])
 
     def test_rocksdb_is_downloaded_once(self) -> None:
         for _ in range(2):
@@ -58,7 +44,7 @@ class LsmTest(ScratchTest):
             self.jar.unlink(missing_ok=True)
 
     def test_a_changed_jar_is_refused(self) -> None:
-        self.patch(rocksdb, "SHA256", "0" * 64)
+        self.enterContext(mock.patch.object(rocksdb, "SHA256", "0" * 64))
         with self.assertRaisesRegex(Failure, "instead of 000"):
             self.measure("--against", "rocksdb")
 
