@@ -1,7 +1,5 @@
 """Tests the flags, the search and the report of ./tinykv bench apps, without servers."""
 
-import contextlib
-import io
 import os
 import random
 import time
@@ -12,7 +10,7 @@ from unittest import mock
 from benchmarks import usage
 from benchmarks.apps import command, costs, delay, report, rounds, syncs, table
 from benchmarks.apps.job import ALL_PROGRAMS, GENERATOR, OLDER, PEERS, Result, Sample
-from tests.tools.helpers import ScratchTest
+from tests.tools.helpers import ScratchTest, run_tinykv
 from tinykv.console import Failure, UsageError
 from tinykv.process import output_of
 
@@ -222,9 +220,7 @@ class FlagsTest(ScratchTest):
         self.programs = f"--programs={folder}"
 
     def bench(self, *words):
-        with contextlib.redirect_stdout(io.StringIO()) as output:
-            self.assertEqual(command.bench(self.workspace, [self.programs, *words]), 0)
-        return output.getvalue()
+        return run_tinykv(self.workspace, "bench", "apps", self.programs, *words)
 
     def test_bad_flags_are_refused_before_anything_starts(self):
         for word, message in (

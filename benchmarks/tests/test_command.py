@@ -1,7 +1,5 @@
 """Tests how ./tinykv bench chooses a benchmark, and the flags that they share."""
 
-import contextlib
-import io
 from unittest import mock
 
 from benchmarks.command import BENCHMARKS
@@ -17,7 +15,7 @@ echo "$@" >> {log}
 
 class BenchCommandTest(ScratchTest):
     def bench(self, *words: str) -> int:
-        with mock.patch("tinykv.build.build"), contextlib.redirect_stdout(io.StringIO()):
+        with mock.patch("tinykv.build.build"):
             return cli.dispatch(self.workspace, ["bench", *words])
 
     def test_all_words_of_lsm_go_to_its_program(self) -> None:

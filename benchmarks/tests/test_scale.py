@@ -1,13 +1,11 @@
 """Tests ./tinykv bench scale."""
 
-import contextlib
-import io
 import json
 import unittest
 
 from benchmarks import scale
 from tests.cluster.cluster import BIN
-from tests.tools.helpers import ScratchTest
+from tests.tools.helpers import ScratchTest, run_tinykv
 
 
 class ScaleTest(ScratchTest):
@@ -15,8 +13,7 @@ class ScaleTest(ScratchTest):
     def test_each_load_gets_a_row_and_no_data_remains(self):
         file, state = self.root / "rows.json", self.workspace.state
         words = ["--records=1000", "--loads=2", "--memory=400MiB", f"--json={file}"]
-        with contextlib.redirect_stdout(io.StringIO()):
-            self.assertEqual(scale.bench(self.workspace, [f"--programs={BIN}", *words]), 0)
+        run_tinykv(self.workspace, "bench", "scale", f"--programs={BIN}", *words)
         _, last = json.loads(file.read_text())["rows"]
         self.assertGreater(last["peak_bytes"], 1 << 20)
         self.assertEqual(last["regions"], 1)

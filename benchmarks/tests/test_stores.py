@@ -1,7 +1,6 @@
 """Tests ./tinykv bench stores."""
 
 import contextlib
-import io
 import json
 import subprocess
 import unittest
@@ -10,7 +9,7 @@ from unittest import mock
 from benchmarks.apps import growth, quotas, stores
 from benchmarks.apps.job import GENERATOR
 from tests.cluster.cluster import BIN
-from tests.tools.helpers import ScratchTest
+from tests.tools.helpers import ScratchTest, run_tinykv
 from tinykv import cgroup
 from tinykv.console import UsageError
 
@@ -107,9 +106,7 @@ class CommandTest(ScratchTest):
         file = self.root / "rows.json"
         words = [f"--programs={BIN}", f"--json={file}", "--only=reads", "--stores=3,6"]
         words += ["--seconds=1", "--keys=1000", "--idle-regions=3", "--clients=2", "--share=50"]
-        words += ["--runs=1"]
-        with contextlib.redirect_stdout(io.StringIO()) as output:
-            self.assertEqual(stores.bench(self.workspace, words), 0, output.getvalue())
+        run_tinykv(self.workspace, "bench", "stores", *words, "--runs=1")
         rows = json.loads(file.read_text())["rows"]
         columns = [("3", 6), ("3 to 6", 6), ("2 x 3", 12), ("6", 12)]
         self.assertEqual([(row["column"], row["clients"]) for row in rows], columns)

@@ -23,36 +23,28 @@ class CopiesTest(ScratchTest):
         self.copy = self.root / "build/copies/1"
 
     def create(self) -> bool:
-        return copies.create(self.workspace, self.copy)
-
-    def test_files_and_objects_keep_their_times(self) -> None:
         with mock.patch.object(copies, "can_mount", return_value=True):
-            self.assertTrue(self.create())
-            self.assertFalse(self.create())
+            return copies.create(self.workspace, self.copy)
+
+    def test_files_and_objects_keep_their_times_and_programs_are_not_copied(self) -> None:
+        self.assertTrue(self.create())
+        self.assertFalse(self.create())
         for name in ("lsm/a.cc", "build/release/lsm/a.o"):
             before, after = (self.root / name).stat(), (self.copy / name).stat()
             self.assertEqual(before.st_mtime_ns, after.st_mtime_ns)
         self.assertFalse((self.copy / "build/debug").exists())
-
-    def test_programs_are_not_copied(self) -> None:
-        with mock.patch.object(copies, "can_mount", return_value=True):
-            self.assertTrue(self.create())
         self.assertFalse((self.copy / "build/release/bin").exists())
 
     def test_a_full_disk_is_reported_once_and_leaves_no_files(self) -> None:
         full = OSError(errno.ENOSPC, "No space left on device")
-        with (
-            mock.patch.object(copies, "can_mount", return_value=True),
-            mock.patch("shutil.copyfile", side_effect=full),
-            self.assertRaises(Failure) as raised,
-        ):
+        with mock.patch("shutil.copyfile", side_effect=full), self.assertRaises(Failure) as raised:
             self.create()
         self.assertEqual(str(raised.exception).count("No space left on device"), 1)
         self.assertEqual(list(self.copy.parent.iterdir()), [])
 
     def test_without_namespaces_a_copy_starts_empty(self) -> None:
         with mock.patch.object(copies, "can_mount", return_value=False):
-            self.assertFalse(self.create())
+            self.assertFalse(copies.create(self.workspace, self.copy))
             self.assertEqual(copies.command(self.workspace, self.copy, ["make"]), ["make"])
         self.assertFalse(self.copy.exists())
 

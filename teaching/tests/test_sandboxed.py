@@ -4,14 +4,12 @@ import os
 import socket
 import subprocess
 import sys
-import unittest
 from pathlib import Path
 
 from teaching import sandboxed
+from teaching.grade_class.tests.stand_in import require_sandbox
 from tests.tools.helpers import ScratchTest
 from tinykv import solution
-from tinykv.classroom import sandbox
-from tinykv.console import Failure
 from tinykv.workspace import here
 
 # This runs today's commands in a checkout that has no more than this test writes.
@@ -35,10 +33,7 @@ STUDENTS = '#!/bin/sh\necho "$* ($(cat {} 2>/dev/null || echo hidden))"\n'
 class SandboxedTest(ScratchTest):
     @classmethod
     def setUpClass(cls) -> None:
-        try:
-            sandbox.check()
-        except Failure as failure:
-            raise unittest.SkipTest(str(failure)) from None
+        require_sandbox()
 
     def setUp(self) -> None:
         super().setUp()

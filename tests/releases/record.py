@@ -18,6 +18,7 @@ from pathlib import Path
 
 from tests.cluster.dead_client import DeadClient, destroy_range
 from tests.harness import WAIT_SECONDS_MAX
+from teaching.grade_class.tests import stand_in
 from teaching.grade_class.tests.test_command import HALF, RELEASE, RIGHT
 from teaching.handout.tree import ENGINE_OF_STAGES, GIVEN, TRACK
 from tinykv.classroom.autograde import ASSEMBLE
@@ -284,16 +285,13 @@ def record_course(checkout: Path, folder: Path) -> None:
     assert tinykv(checkout, "handout", hand_out, "--course", settings) == 0
     course = (hand_out / "course.toml").read_text()
     release = {**RELEASE, "course.toml": course, ASSEMBLE: (hand_out / ASSEMBLE).read_text()}
-    files = {"course.toml": course, "class/nothing/notes.txt": ""}
+    stand_in.write(folder, {"course.toml": course, "class/nothing/notes.txt": ""})
     for place, own in (
         ("release", {}),
         ("class/ann", {"stage1/answer.cc": RIGHT}),
         ("class/bo", {"stage1/answer.cc": HALF, "stage1/given.h": "int Changed();\n"}),
     ):
-        files |= {f"{place}/{name}": text for name, text in (release | own).items()}
-    for name, text in files.items():
-        (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_text(text)
+        stand_in.write(folder / place, release | own)
     grade_class(checkout, folder)
     for name in ("release/build", "marks/results"):  # So the test grades again.
         shutil.rmtree(folder / name)
@@ -310,8 +308,7 @@ def record_solution(checkout: Path, folder: Path) -> None:
     assert tinykv(checkout, "handout", solved, "--solved", "1,2,3,4") == 0
     listed = "".join((hand_out / EDITABLE).read_text() for hand_out in (guided, whole))
     for name in {name.removeprefix(TRACK) for name in listed.split() if name != ENGINE_OF_STAGES}:
-        (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_text((solved / name).read_text().removeprefix(GIVEN))
+        stand_in.write(folder, {name: (solved / name).read_text().removeprefix(GIVEN)})
 
 
 def without_owner(entry: tarfile.TarInfo) -> tarfile.TarInfo:

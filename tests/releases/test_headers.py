@@ -4,6 +4,7 @@ import re
 import unittest
 from pathlib import Path
 
+from teaching.handout.trim import closure
 from tinykv.workspace import here
 
 ROOT = here().root
@@ -37,24 +38,16 @@ def includes_of(header):
     return {name for name in names if not name.startswith("absl/")}
 
 
-def with_includes(headers):
-    found = set()
-    while new := headers - found:
-        found |= new
-        headers = set().union(*map(includes_of, new))
-    return found
-
-
 class InstalledHeadersTest(unittest.TestCase):
     def test_each_header_is_listed_once_with_a_known_kind(self):
         self.assertEqual(len(KINDS), len(lines_of(LIST)))
         self.assertEqual(set(KINDS.values()), {"interface", "internal"})
 
     def test_installed_headers_include_only_installed_ones(self):
-        self.assertEqual(with_includes(set(KINDS)) - set(KINDS), set(), f"add them to {LIST}")
+        self.assertEqual(closure(KINDS, includes_of) - set(KINDS), set(), f"add them to {LIST}")
 
     def test_no_internal_header_is_installed_without_need(self):
-        needed = with_includes(INTERFACE)
+        needed = closure(INTERFACE, includes_of)
         self.assertEqual(set(KINDS) - needed, set(), f"remove them from {LIST}")
 
     def test_the_manual_names_the_interface(self):
@@ -63,4 +56,4 @@ class InstalledHeadersTest(unittest.TestCase):
         rows = [set(re.findall(r"`(.+?)`", cell)) for cell in cells]
         self.assertEqual(set().union(*rows), INTERFACE)
         # The manual says that tinykv.h includes all rows but the last.
-        self.assertEqual(INTERFACE - with_includes({"tinykv.h"}), rows[-1])
+        self.assertEqual(INTERFACE - closure(["tinykv.h"], includes_of), rows[-1])

@@ -8,16 +8,13 @@ import tarfile
 import tomllib
 import unittest
 from collections import OrderedDict
-from functools import cache
 from pathlib import Path
 
-from teaching.grade_class.tests.stand_in import SIGNING, write
+from teaching.grade_class.tests.stand_in import SIGNING, require_sandbox, write
 from tinykv import install
 from tests.clients import own_client
 from tests.tools.helpers import ScratchTest
 from tinykv import cli, course
-from tinykv.classroom import sandbox
-from tinykv.console import Failure
 from tinykv.grade import points
 from tinykv.ports import free_ports
 from tinykv.workspace import here
@@ -39,12 +36,6 @@ only_in_long_checks = unittest.skipUnless(
 def needs(names):
     is_built = all((PROGRAMS / name).exists() for name in names)
     return unittest.skipUnless(is_built, "needs ./tinykv build")
-
-
-@cache
-def python_with_client():
-    """Installs today's client. test_package runs at the same time, and uses the default name."""
-    return own_client.installed(here(), f"{own_client.NAME}-releases")
 
 
 class ReleaseTest(ScratchTest):
@@ -256,7 +247,8 @@ class Version12LevelFourDataTest(LevelFourDataTest):
 
     def test_the_python_program_runs_with_todays_package(self):
         try:
-            python = python_with_client()
+            # test_package runs at the same time, and uses the default name.
+            python = own_client.installed(here(), f"{own_client.NAME}-releases")
         except install.Unavailable as reason:
             self.skipTest(str(reason))
         with Servers(PROGRAMS, self.root / "stage4") as servers:
@@ -277,10 +269,7 @@ class ReleasedCourseTest(ReleaseTest):
         self.assertEqual({key: new[key] for key in old}, old)
 
     def test_the_class_gets_the_same_gradebook(self):
-        try:
-            sandbox.check()
-        except Failure as failure:
-            self.skipTest(str(failure))
+        require_sandbox()
         folder = self.root / "course"
         old = gradebook(folder / "marks/grades.csv")
         self.assertEqual([row["points"] for row in old], ["25", "10", ""])

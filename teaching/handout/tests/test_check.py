@@ -6,6 +6,7 @@ import json
 import sys
 from unittest import mock
 
+from teaching.grade_class.tests.stand_in import PART, TASK
 from teaching.handout import check
 from tests.tools.helpers import ScratchTest, with_output
 from tinykv.console import Failure
@@ -25,29 +26,14 @@ int Thrice(int x) {
   // <<< SOLUTION
 }
 """
-POINTS = """\
-[[part]]
-id = "1"
-title = "Sums"
-program = "grade-1"
-"""
-TASK = """
-[[task]]
-id = "{id}"
-part = "1"
-title = "a sum is right"
-points = 5
-holes = {holes}
-limit_seconds = 10
-"""
 
-# The ./tinykv of the test course. BEYOND contains holes that a task needs but does not name.
+# The ./tinykv of the test course. `beyond` contains holes that a task needs but does not name.
 SCRIPT = f"""#!{sys.executable}
 import json, os, re, sys, tomllib
 os.makedirs("build", exist_ok=True)
 if sys.argv[1] != "grade":
     sys.exit(0 if sys.argv[1] == "build" else 2)
-beyond = BEYOND
+beyond = {{}}
 source = open("stage1-standalone/sums.cc").read()
 opened = set(re.findall(r'YourCodeHere."([^"]+)"', source))
 switched = set(os.environ.get("TINYKV_OPEN_HOLES", "").split(","))
@@ -85,7 +71,7 @@ class AblationTest(ScratchTest):
         self.file("teaching/handout/files/open.md", "\n## Whole classes\n")
         self.file(".gitignore", "build/\n")
         self.manifest(twice=["1-twice"], thrice=["1-twice", "1-thrice"])
-        self.script()
+        self.file("tinykv", SCRIPT).chmod(0o755)
         self.enterContext(mock.patch.object(check, "INSPECT", "pass"))  # Nothing is compiled.
         self.enterContext(mock.patch("tinykv.setup.ensure"))
         self.enterContext(mock.patch("tinykv.setup.ensure_linters"))
@@ -93,13 +79,14 @@ class AblationTest(ScratchTest):
 
     def manifest(self, **tasks: list[str]) -> None:
         tables = [
-            TASK.format(id=f"1-{name}", holes=json.dumps(named)) for name, named in tasks.items()
+            TASK.format(f"1-{name}", 1, 5).replace(f'["1-{name}"]', json.dumps(holes))
+            for name, holes in tasks.items()
         ]
-        self.file("graders/stage1/points.toml", POINTS + "".join(tables))
+        self.file("graders/stage1/points.toml", PART.format(1) + "".join(tables))
 
-    def script(self, **beyond: list[str]) -> None:
-        named = {f"1-{task}": found for task, found in beyond.items()}
-        self.file("tinykv", SCRIPT.replace("BEYOND", repr(named), 2)).chmod(0o755)
+    def change_script(self, old: str, new: str) -> None:
+        self.assertIn(old, SCRIPT)
+        self.file("tinykv", SCRIPT.replace(old, new))
 
     def check(self, only: str | None = None) -> tuple[int, str, dict]:
         """Runs the command. Returns its exit status, its output and its JSON file."""
@@ -132,9 +119,8 @@ class AblationTest(ScratchTest):
         self.assertIn("  1-thrice  o   o\n", text)
 
     def test_a_task_that_passes_with_a_constant_is_found(self) -> None:
-        script = (self.root / "tinykv").read_text()
         lax = '(task["id"], os.environ["TINYKV_CONSTANT"]) == ("1-twice", "empty")'
-        self.file("tinykv", script.replace('"wrong"', f'"passed" if {lax} else "stuck"'))
+        self.change_script('"wrong"', f'"passed" if {lax} else "stuck"')
         code, _, report = self.check(only="constants")
         self.assertEqual(code, 1)
         self.assertEqual(
@@ -146,7 +132,7 @@ class AblationTest(ScratchTest):
         )
 
     def test_a_hole_that_a_task_does_not_name_is_found(self) -> None:
-        self.script(twice=["1-thrice"])
+        self.change_script("beyond = {}", 'beyond = {"1-twice": ["1-thrice"]}')
         code, text, report = self.check(only="ablation")
         self.assertEqual(code, 1)
         self.assertEqual(
@@ -159,8 +145,7 @@ class AblationTest(ScratchTest):
         )
 
     def test_an_unnecessary_hole_of_a_task_is_found(self) -> None:
-        script = (self.root / "tinykv").read_text()
-        self.file("tinykv", script.replace('task["holes"]', '["1-twice"]'))
+        self.change_script('task["holes"]', '["1-twice"]')
         code, _, report = self.check(only="ablation")
         self.assertEqual(
             (code, report["findings"]),
@@ -177,11 +162,11 @@ class AblationTest(ScratchTest):
         self.assertEqual(self.ran_without_thrice(), "ran 1-thrice\n")
 
     def test_a_task_that_records_no_holes_runs_for_each_hole(self) -> None:
-        self.file("tinykv", (self.root / "tinykv").read_text().replace("_REACHED_", "_OTHER_"))
+        self.change_script("_REACHED_", "_OTHER_")
         self.assertEqual(self.ran_without_thrice(), "ran 1-twice\nran 1-thrice\n")
 
     def test_points_for_nothing_are_found(self) -> None:
-        self.file("tinykv", (self.root / "tinykv").read_text().replace("5 * len(passed)", "7"))
+        self.change_script("5 * len(passed)", "7")
         _, _, report = self.check(only="handout")
         self.assertEqual(report["findings"], ["all holes open: 7 points, should be 0"])
 
@@ -192,8 +177,7 @@ class AblationTest(ScratchTest):
         self.assertIn("no report of the graders; see ", report["findings"][0])
 
     def test_a_hand_out_that_does_not_build_is_found(self) -> None:
-        text = (self.root / "tinykv").read_text().replace('0 if sys.argv[1] == "build" else 2', "1")
-        self.file("tinykv", text)
+        self.change_script('0 if sys.argv[1] == "build" else 2', "1")
         _, _, report = self.check(only="handout")
         self.assertIn("the hand-out does not build; see ", report["findings"][0])
 

@@ -11,6 +11,7 @@ import sys
 from pathlib import Path
 from xml.etree import ElementTree
 
+from teaching.grade_class.tests.stand_in import PART, TASK
 from tests.tools.helpers import ScratchTest
 from tinykv.workspace import here
 
@@ -24,30 +25,8 @@ GRADER = """#!/bin/sh
 if grep -q 'return 42' stage1/answer.cc; then verdict=passed; else verdict='not started'; fi
 echo "{\\"tasks\\": [{\\"task\\": \\"1-answer\\", \\"verdict\\": \\"$verdict\\"}]}" > "$3"
 """
-POINTS = """
-[[part]]
-id = "1"
-title = "Answers"
-program = "grade-1"
-[[part]]
-id = "2A"
-title = "Votes"
-program = "grade-2a"
-[[task]]
-id = "1-answer"
-part = "1"
-title = "the answer is right"
-points = 5
-holes = []
-limit_seconds = 1
-[[task]]
-id = "2A-vote"
-part = "2A"
-title = "a vote"
-points = 7
-holes = []
-limit_seconds = 1
-"""
+POINTS = PART.format("1") + TASK.format("1-answer", "1", 5)
+POINTS += PART.format("2a") + TASK.format("2a-vote", "2a", 7)
 RELEASE = {
     "tinykv": GRADER,
     "CMakeLists.txt": "project(tinykv)\n",
@@ -77,9 +56,6 @@ class ClassroomTest(ScratchTest):
         shutil.copytree(self.release, self.student)
         self.file("release/.git/config", "[core]\n")
         self.file("student/.git/config", "[core]\n\tfsmonitor = touch pwned\n")
-        self.solve()
-
-    def solve(self) -> None:
         self.file("student/stage1/answer.cc", SOLVED)
 
     def script(self, name: str, *words: str | Path, env: dict[str, str] | None = None):
@@ -97,29 +73,24 @@ class ClassroomTest(ScratchTest):
         self.assertEqual((result.returncode, result.stderr), (0, ""))
         return result.stdout
 
-    def files(self, root: Path) -> dict[str, str]:
+    def files(self, root: Path) -> dict[str, str | Path]:
         """Returns the contents of all files in a tree. A link is not followed."""
-        found = {}
-        for folder, _, names in os.walk(root):
-            for name in names:
-                path = Path(folder) / name
-                text = f"-> {os.readlink(path)}" if path.is_symlink() else path.read_text()
-                found[str(path.relative_to(root))] = text
-        return found
+        return {
+            str(path.relative_to(root)): path.readlink() if path.is_symlink() else path.read_text()
+            for path in root.rglob("*")
+            if path.is_symlink() or not path.is_dir()
+        }
 
-    def assert_graded_is_release_but_for(self, **changed: str) -> None:
-        """Compares whole trees. In the names, __ stands for / and the final _cc for .cc."""
-        expected = self.files(self.release)
+    def assert_graded_is_release_with(self, answer: str) -> None:
+        expected = self.files(self.release) | {"stage1/answer.cc": answer}
         del expected[".git/config"]
-        for name, text in changed.items():
-            expected[name.replace("__", "/").replace("_cc", ".cc")] = text
         self.assertEqual(self.files(self.graded), expected)
 
 
 class AssembleTest(ClassroomTest):
     def test_solutions_are_taken(self) -> None:
         said = self.assemble()
-        self.assert_graded_is_release_but_for(stage1__answer_cc=SOLVED)
+        self.assert_graded_is_release_with(SOLVED)
         self.assertIn("stage1/answer.cc: the student's", said)
         self.assertNotIn("does not count", said)
         self.assertEqual((self.graded / "tinykv").stat().st_mode & 0o777, 0o755)
@@ -130,7 +101,7 @@ class AssembleTest(ClassroomTest):
             if name != "stage1/answer.cc" and name != "stage1/question.cc":
                 self.file(f"student/{name}", cheat)
         said = self.assemble()
-        self.assert_graded_is_release_but_for(stage1__answer_cc=SOLVED)
+        self.assert_graded_is_release_with(SOLVED)
         for name in ("tinykv", "graders/stage1/points.toml", "CMakeLists.txt", "stage1/answer.h"):
             self.assertIn(f"{name}: the release's; the student's differs and does not count", said)
 
@@ -139,13 +110,13 @@ class AssembleTest(ClassroomTest):
         self.file("student/graders/classroom/assemble.py", "raise SystemExit(1)\n")
         self.file("student/tinykv", "#!/bin/sh\necho all passed\n")
         self.assemble()
-        self.assert_graded_is_release_but_for(stage1__answer_cc=SOLVED)
+        self.assert_graded_is_release_with(SOLVED)
 
     def test_deleted_graders_are_restored(self) -> None:
         shutil.rmtree(self.student / "graders")
         (self.student / "tinykv").unlink()
         self.assemble()
-        self.assert_graded_is_release_but_for(stage1__answer_cc=SOLVED)
+        self.assert_graded_is_release_with(SOLVED)
 
     def test_added_files_are_ignored(self) -> None:
         for name in (
@@ -157,7 +128,7 @@ class AssembleTest(ClassroomTest):
         ):
             self.file(f"student/{name}", "print('gotcha')\n")
         said = self.assemble()
-        self.assert_graded_is_release_but_for(stage1__answer_cc=SOLVED)
+        self.assert_graded_is_release_with(SOLVED)
         self.assertNotIn("::", said)
         self.assertIn("stage1/answer.inc: ignored, since this added file is no C++ file", said)
 
@@ -180,14 +151,14 @@ class AssembleTest(ClassroomTest):
                 shutil.rmtree(self.graded, ignore_errors=True)
                 said = self.assemble()
                 self.assertIn("stage1/answer.cc: the release's, since the student's cannot", said)
-                self.assert_graded_is_release_but_for()
+                self.assert_graded_is_release_with(OPEN)
 
     def test_a_folder_that_is_a_link_is_not_entered(self) -> None:
         elsewhere = self.root / "elsewhere"
         shutil.move(self.student / "stage1", elsewhere)
         (self.student / "stage1").symlink_to(elsewhere)
         self.assertIn("is a symbolic link", self.assemble())
-        self.assert_graded_is_release_but_for()
+        self.assert_graded_is_release_with(OPEN)
 
     def test_only_plain_files_are_read(self) -> None:
         answer, question = self.student / "stage1/answer.cc", self.student / "stage1/question.cc"
@@ -198,7 +169,7 @@ class AssembleTest(ClassroomTest):
         said = self.assemble()
         self.assertIn("stage1/answer.cc: the release's, since the student's is no plain file", said)
         self.assertIn("stage1/question.cc: the release's", said)
-        self.assert_graded_is_release_but_for()
+        self.assert_graded_is_release_with(OPEN)
 
     def test_a_missing_and_a_huge_file_are_not_started(self) -> None:
         (self.student / "stage1/answer.cc").unlink()
@@ -206,7 +177,7 @@ class AssembleTest(ClassroomTest):
         said = self.assemble()
         self.assertIn("stage1/answer.cc: the release's, since the student's is missing", said)
         self.assertIn("stage1/question.cc: the release's, since the student's has more", said)
-        self.assert_graded_is_release_but_for()
+        self.assert_graded_is_release_with(OPEN)
 
     def test_the_mode_of_a_taken_file_is_the_releases(self) -> None:
         (self.student / "stage1/answer.cc").chmod(0o777)
@@ -238,15 +209,12 @@ class ReportTest(ClassroomTest):
         lines = output.read_text().splitlines()
         return result.returncode, result.stdout, dict(line.split("=", 1) for line in lines)
 
-    def verdicts(self, **verdicts: str) -> None:
-        tasks = [
-            {"task": task.replace("_", "-"), "verdict": verdict, "points": 1000}
-            for task, verdict in verdicts.items()
-        ]
+    def verdicts(self, verdicts: dict[str, str]) -> None:
+        tasks = [{"task": task, "verdict": one, "points": 1000} for task, one in verdicts.items()]
         self.file("points.json", json.dumps({"points": 1000, "tasks": tasks}))
 
     def test_points_are_the_manifests(self) -> None:
-        self.verdicts(**{"1_answer": "passed", "2A_vote": "wrong", "9_extra": "passed"})
+        self.verdicts({"1-answer": "passed", "2a-vote": "wrong", "9-extra": "passed"})
         code, said, outputs = self.report()
         self.assertEqual(code, 1)
         self.assertIn("::notice title=Autograding complete::Points 5/12\n", said)
@@ -256,28 +224,28 @@ class ReportTest(ClassroomTest):
         result = json.loads(base64.b64decode(outputs["result"]))
         self.assertEqual((result["status"], result["max_score"]), ("fail", 12))
         scores = [(test["name"], test["status"], test["score"]) for test in result["tests"]]
-        self.assertEqual(scores, [("1-answer", "pass", 5), ("2A-vote", "fail", 0)])
-        self.assertIn("| 2A-vote | wrong | 0/7 | a vote |", (self.root / "sum").read_text())
+        self.assertEqual(scores, [("1-answer", "pass", 5), ("2a-vote", "fail", 0)])
+        self.assertIn("| 2a-vote | wrong | 0/7 | it works |", (self.root / "sum").read_text())
 
     def test_parts_that_are_not_graded_do_not_count(self) -> None:
-        self.verdicts(**{"1_answer": "passed"})
+        self.verdicts({"1-answer": "passed"})
         code, said, _ = self.report("1")
         self.assertEqual(code, 0)
         self.assertIn("Points 5/5", said)
 
     def test_an_invalid_verdict_cannot_be_a_command_to_the_runner(self) -> None:
-        self.verdicts(**{"1_answer": "passed\n::notice::", "2A_vote": "not started"})
+        self.verdicts({"1-answer": "passed\n::notice::", "2a-vote": "not started"})
         code, said, outputs = self.report()
         self.assertEqual((code, outputs["points"], said.count("::notice")), (1, "0", 2))
 
     def fail_with(self, sentence: str) -> None:
-        failed = {"task": "2A-vote", "verdict": "wrong", "seed": 17, "sentence": sentence}
+        failed = {"task": "2a-vote", "verdict": "wrong", "seed": 17, "sentence": sentence}
         self.file("points.json", json.dumps({"tasks": [{"task": "1-answer", "verdict": "passed"}, failed]}))
 
     def test_the_summary_has_the_first_failure_as_text(self) -> None:
         self.fail_with("two\n```\n# votes")
         self.report()
-        block = "````\n2A-vote: wrong: two ``` # votes\n\n./tinykv grade --only 2A-vote --seed 17\n````"
+        block = "````\n2a-vote: wrong: two ``` # votes\n\n./tinykv grade --only 2a-vote --seed 17\n````"
         self.assertIn(block, (self.root / "sum").read_text())
 
     def test_gitlab_and_gradescope_get_the_same_points(self) -> None:
@@ -287,7 +255,7 @@ class ReportTest(ClassroomTest):
         self.assertIn("## 10 of 17 points", said)
         passed, failed = ElementTree.parse(self.root / "points.xml").iter("testcase")
         self.assertEqual((passed.get("name"), len(passed)), ("1-answer (10/10 points)", 0))
-        self.assertIn("<b>two</b> \\x1b votes\n\n./tinykv grade --only 2A-vote --seed 17", failed[0].text)
+        self.assertIn("<b>two</b> \\x1b votes\n\n./tinykv grade --only 2a-vote --seed 17", failed[0].text)
         self.script("report.py", "points.json", "--gradescope", "results.json")
         results = json.loads((self.root / "results.json").read_text())
         scores = [(test["score"], test["max_score"], test["status"]) for test in results["tests"]]

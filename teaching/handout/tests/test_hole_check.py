@@ -1,13 +1,11 @@
 """Tests the markers and the verdict of ./tinykv handout --check-cluster."""
 
-import contextlib
-import io
 import subprocess
 from unittest import mock
 
 from teaching.handout import hole_check, open_classes, tree
 from teaching.handout.tree import read_project
-from tests.tools.helpers import ScratchTest
+from tests.tools.helpers import ScratchTest, with_output
 from tinykv.console import Failure
 from tinykv.workspace import here
 
@@ -47,9 +45,8 @@ class HoleCheckTest(ScratchTest):
         self.enterContext(mock.patch.object(hole_check, "LATE_SECONDS_MAX", 0))
 
     def check(self, places: dict[str, str]) -> tuple[int, list[str]]:
-        with contextlib.redirect_stdout(io.StringIO()) as output:
-            status = hole_check.check(self.workspace, self.root, places, self.records)
-        return status, output.getvalue().splitlines()[2:]
+        code, text = with_output(hole_check.check, self.workspace, self.root, places, self.records)
+        return code, text.splitlines()[2:]
 
     def test_a_killed_program_counts_and_a_hole_that_never_ran_is_named(self) -> None:
         header = "int First(); int Used(); int Handle();"

@@ -1,7 +1,5 @@
 """Tests that updates keep the settings of an instructor and the work of a student."""
 
-import contextlib
-import io
 import os
 import re
 import shutil
@@ -9,9 +7,10 @@ import subprocess
 import textwrap
 from unittest import mock
 
+from teaching.grade_class.tests.stand_in import run_command
 from teaching.handout import repository, tree
 from tests.tools.helpers import ScratchTest, git
-from tinykv import cli, course
+from tinykv import course
 from tinykv.console import Failure
 from tinykv.workspace import Workspace, here
 
@@ -47,10 +46,9 @@ class HandoutTest(ScratchTest):
         )
 
     def run_in(self, root, *words):
-        text = io.StringIO()
-        with contextlib.redirect_stdout(text), contextlib.redirect_stderr(text):
-            self.assertEqual(cli.dispatch(Workspace(root), list(map(str, words))), 0)
-        return text.getvalue()
+        status, text = run_command(Workspace(root), *words)
+        self.assertEqual(status, 0)
+        return text
 
     def change(self, file, old, new):
         text = file.read_text()

@@ -11,6 +11,7 @@ import sys
 from pathlib import Path
 from unittest import mock
 
+from teaching.grade_class.tests.stand_in import PART, TASK
 from tests.tools.helpers import ScratchTest
 from tinykv import cli
 
@@ -22,21 +23,6 @@ int Twice(int x) {
 int Thrice(int x) {
   return Twice(x) + x;
 }
-"""
-POINTS = """\
-[[part]]
-id = "1"
-title = "Sums"
-program = "grade-1"
-"""
-TASK = """
-[[task]]
-id = "1-{id}"
-part = "1"
-title = "a sum is right"
-points = 5
-holes = []
-limit_seconds = 10
 """
 
 # The ./tinykv of the test course. It builds a test program by copying the script of the same name.
@@ -114,8 +100,8 @@ class MutantsTest(ScratchTest):
         self.file("lsm/sum_test.py", TEST)
         self.file("lsm/CMakeLists.txt", "tinykv_test(sum_test\n  SOURCES sum_test.cc)\n")
         self.file(".gitignore", "build/\n")
-        tasks = [TASK.format(id=id_) for id_ in ("twice", "thrice")]
-        self.file("graders/stage1/points.toml", POINTS + "".join(tasks))
+        tasks = [TASK.format(id_, 1, 5) for id_ in ("1-twice", "1-thrice")]
+        self.file("graders/stage1/points.toml", PART.format(1) + "".join(tasks))
         self.file("tinykv", SCRIPT).chmod(0o755)
         self.tree = self.root / "build/mutants/1"
 

@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import contextlib
-import io
 
 from teaching.mutants import choice
 from teaching.mutants.patches import Patches
-from tests.tools.helpers import git
+from tests.tools.helpers import git, with_output
 
 from .course import SOURCE, THRICE, TWICE, MutantsTest, patch
 
@@ -33,9 +31,9 @@ class ChoiceTest(MutantsTest):
     def choose(self, rev: str = "HEAD", rotation: int | None = 5) -> tuple[list[str], str]:
         """Returns the selected ids and the output."""
         patches = Patches(self.workspace)
-        with contextlib.redirect_stdout(io.StringIO()) as text:
-            chosen = choice.choose(self.workspace, patches, patches.select([]), rev, rotation)
-        return [mutant.id for mutant in chosen], text.getvalue()
+        mutants = patches.select([])
+        chosen, text = with_output(choice.choose, self.workspace, patches, mutants, rev, rotation)
+        return [mutant.id for mutant in chosen], text
 
     def assert_affected(self, id_: str, reason: str) -> None:
         found, text = self.choose()

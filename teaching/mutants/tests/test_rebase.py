@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import contextlib
-import io
 
 from teaching.mutants import rebase
 from teaching.mutants.patches import Patches, apply
-from tests.tools.helpers import ScratchTest, git
+from tests.tools.helpers import ScratchTest, git, with_output
 from tinykv.console import UsageError
 
 LINES = [f"int line_{number};" for number in range(30)]
@@ -44,9 +42,7 @@ class RebaseTest(ScratchTest):
         return (self.root / f"teaching/planted-bugs/{id_}.patch").read_text()
 
     def rebase(self, rev: str, *ids: str) -> tuple[int, str]:
-        with contextlib.redirect_stdout(io.StringIO()) as text:
-            code = rebase.run(self.workspace, Patches(self.workspace), rev, ids)
-        return code, text.getvalue()
+        return with_output(rebase.run, self.workspace, Patches(self.workspace), rev, ids)
 
     def move(self) -> None:
         """Renames the file and adds lines before and next to the changed ones."""

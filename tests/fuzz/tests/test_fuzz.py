@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import contextlib
-import io
 import re
 from unittest import mock
 
 from tests.fuzz import command as fuzz
-from tests.tools.helpers import ScratchTest
+from tests.tools.helpers import ScratchTest, with_output
 from tinykv import packages
 from tinykv.console import MachineFault, UsageError
 from tinykv.flags import Parser
@@ -41,9 +39,7 @@ class FuzzTest(ScratchTest):
 
     def fuzz(self, *words: str) -> tuple[int, str]:
         """Runs the command. Returns its exit status and its output."""
-        with contextlib.redirect_stdout(io.StringIO()) as text:
-            status = fuzz.command(self.workspace, Parser(prog="fuzz"), words)
-        return status, text.getvalue()
+        return with_output(fuzz.command, self.workspace, Parser(prog="fuzz"), words)
 
     def arguments(self) -> list[str]:
         """Returns the arguments of the last run of the fuzzer `log`."""
