@@ -237,11 +237,6 @@ class GradedPartsTest(HandoutTest):
         for root in (self.handout, *students):
             self.assertIn(f'  PARTS: "{parts}"\n', (root / ".gitlab-ci.yml").read_text())
 
-    def start_as_an_earlier_version(self):
-        shutil.rmtree(self.handout)
-        with mock.patch.object(repository, "FIRST_SETTINGS", {}):
-            self.run_in(self.reference, "start", self.handout, "--through=1", "--repository=a/b")
-
     def test_a_new_class_grades_the_newest_part(self):
         self.assert_parts("newest")
         self.release("--through=2a")
@@ -261,7 +256,9 @@ class GradedPartsTest(HandoutTest):
         self.assert_parts("")
 
     def test_an_existing_class_goes_on_grading_all_parts(self):
-        self.start_as_an_earlier_version()
+        shutil.rmtree(self.handout)
+        with mock.patch.object(repository, "FIRST_SETTINGS", {}):  # As an earlier version did.
+            self.run_in(self.reference, "start", self.handout, "--through=1", "--repository=a/b")
         student = self.student("clone")
         self.release("--through=2a", "--repository=a/b")
         self.run_in(student, "update", self.handout)

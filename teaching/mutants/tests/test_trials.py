@@ -11,12 +11,14 @@ from unittest import mock
 
 from teaching.mutants import command, trial_tree
 from teaching.mutants.patches import apply
-from tests.tools.helpers import run_tinykv
+from tests.tools.helpers import git, run_tinykv
 from tinykv.console import Failure, UsageError
 from tinykv.grade import verdicts
 from tinykv.grade.task_process import Ended, Interrupted
 
 from .course import SOURCE, TEST, THRICE, TWICE, MutantsTest, patch
+
+HARMLESS = patch("int Thrice(int x) {", "int Thrice(int x) {  // fine")
 
 
 class VerdictTest(MutantsTest):
@@ -49,28 +51,22 @@ class VerdictTest(MutantsTest):
         self.assertIn("1-twice ?", text)
 
     def test_a_mutant_that_no_task_detects_survives(self) -> None:
-        harmless = patch("int Thrice(int x) {", "int Thrice(int x) {  // fine")
-        code, text, found = self.run_one("Tasks: 1-thrice", harmless)
+        code, text, found = self.run_one("Tasks: 1-thrice", HARMLESS)
         self.assertEqual((code, found["verdict"], found["task"]), (1, "survived", None))
         self.assertGreater(found["seconds"], 1.0)
         self.assertEqual(found["ran"], ["1-thrice", "1-twice", "sum_test"])
         self.assertIn("\n    ran 1-thrice, 1-twice, sum_test\n", text)
         self.assertIn("\n0 of 1 mutants killed\n", text)
 
-    def test_a_failure_that_its_seed_does_not_repeat_kills_nothing(self) -> None:
-        code, _, found = self.run_one("Tasks: 1-twice", patch("  return x + x;", "  rand();"))
-        self.assertEqual((code, found["verdict"]), (1, "survived"))
-        self.assertIn("1-twice has failed at seed 7, but this seed alone passes", found["sentence"])
-
-    def test_a_task_that_did_not_run_kills_nothing(self) -> None:
-        _, _, found = self.run_one("Tasks: 1-twice", patch("  return x + x;", "  exit(0);"))
-        self.assertEqual((found["verdict"], found["task"]), ("survived", None))
-        self.assertIn("1-twice is not run. It was to run seed 1", found["sentence"])
-
-    def test_a_mutant_that_does_not_compile_does_not_apply(self) -> None:
-        code, _, found = self.run_one("Tasks: 1-twice", patch("  return x + x;", "#error"))
-        self.assertEqual((code, found["verdict"]), (1, "does_not_apply"))
-        self.assertIn("lsm/sums.cc:2: error: no", found["sentence"])
+    def test_without_a_repeatable_failure_nothing_is_killed(self) -> None:
+        for line, verdict, why in (
+            ("  rand();", "survived", "1-twice has failed at seed 7, but this seed alone passes"),
+            ("  exit(0);", "survived", "1-twice is not run. It was to run seed 1"),
+            ("#error", "does_not_apply", "lsm/sums.cc:2: error: no"),
+        ):
+            code, _, found = self.run_one("Tasks: 1-twice", patch("  return x + x;", line))
+            self.assertEqual((code, found["verdict"], found["task"]), (1, verdict, None), line)
+            self.assertIn(why, found["sentence"])
 
     def test_a_patch_must_fit_exactly(self) -> None:
         other = TWICE.replace(" int Twice", " int Double")
@@ -105,8 +101,8 @@ class VerdictTest(MutantsTest):
         self.assertTrue((self.root / "build/mutants/2/lsm").exists())
 
     def test_ids_select_mutants(self) -> None:
-        self.mutant("S03", "Tasks: 1-twice", TWICE)
         self.mutant("S01", "Tasks: 1-thrice", THRICE)
+        self.mutant("S03", "Tasks: 1-twice", TWICE)
         self.assertEqual([one["id"] for one in self.run_all("S03")[2]], ["S03"])
         self.assertEqual([one["id"] for one in self.run_all("S03+S01")[2]], ["S03+S01"])
         with self.assertRaisesRegex(UsageError, "no mutant 'S30'; did you mean 'S03'?"):
@@ -125,8 +121,7 @@ class VerdictTest(MutantsTest):
         self.mutant("S01", "Tasks: 1-thrice", THRICE)
         other = self.file("build/other/student.patch", f"Bug: x\nTasks: 1-twice\n\n{TWICE}").parent
         self.file("build/other/second.patch", f"Bug: y\nTasks: 1-thrice\n\n{THRICE}")
-        harmless = patch("int Thrice(int x) {", "int Thrice(int x) {  // fine")
-        self.file("build/other/style.patch", f"Right: z\nTasks: 1-twice\n\n{harmless}")
+        self.file("build/other/style.patch", f"Right: z\nTasks: 1-twice\n\n{HARMLESS}")
         self.file("build/other/pairs.txt", "student+second\n")
         code, text, found = self.run_all(f"--from={other}")
         ids = ["second", "student", "student+second"]
@@ -202,21 +197,14 @@ class VerdictTest(MutantsTest):
         with self.assertRaisesRegex(Failure, "there are no mutants in teaching/planted-bugs"):
             self.run_all()
 
-    def test_one_run_at_a_time(self) -> None:
+    def test_a_program_of_a_killed_run_keeps_the_lock_against_another_run(self) -> None:
         self.mutant("S01", "Tasks: 1-thrice", THRICE)
-        with command.locked(self.workspace):
-            with self.assertRaisesRegex(Failure, "another ./tinykv mutants is using"):
-                self.run_all()
-
-
-    def test_a_program_of_a_killed_run_keeps_the_lock(self) -> None:
         tree = trial_tree.TrialTree(self.workspace, self.root, {}, self.root, threading.Event())
         with command.locked(self.workspace):
             tree._call("x", ["sh", "-c", "sleep 60 & echo $! > pid"])
         try:
             with self.assertRaisesRegex(Failure, "another ./tinykv mutants is using"):
-                with command.locked(self.workspace):
-                    pass
+                self.run_all()
         finally:
             os.kill(int((self.root / "pid").read_text()), signal.SIGKILL)
 
@@ -258,8 +246,7 @@ class TestProgramTest(MutantsTest):
 
     def test_a_unit_test_that_fails_without_the_bug_too_kills_nothing(self) -> None:
         self.file("lsm/sum_test.py", TEST.replace("SUM = 2", "SUM = 3"))
-        harmless = patch("int Thrice(int x) {", "int Thrice(int x) {  // fine")
-        code, _, found = self.run_one("Tasks: 1-twice", harmless)
+        code, _, found = self.run_one("Tasks: 1-twice", HARMLESS)
         self.assertEqual((code, found["verdict"]), (1, "survived"))
         self.assertIn("is not run. It fails without the bug too.", found["sentence"])
 
@@ -294,22 +281,16 @@ class TestProgramTest(MutantsTest):
             "sum_test could not be built: lsm/sum_test.py:3:1: error: that is wrong",
         )
 
-    def test_a_program_that_does_not_end_is_too_slow(self) -> None:
+    def test_a_program_without_a_report_kills_only_if_it_has_started(self) -> None:
         begun = "[ RUN      ] Sum.IsFast\n[       OK ] Sum.IsFast\n[ RUN      ] Sum.Ends\n"
-        ended = Ended(-6, True, 300.0, 1.0, b"", begun, "")
-        found = trial_tree.found_of_test("sum_test", ended, self.root)
-        self.assertEqual((found.task, found.verdict), ("sum_test: Sum.Ends", verdicts.TOO_SLOW))
-        self.assertTrue(found.is_kill)
-
-    def test_a_program_that_cannot_be_started_has_not_run(self) -> None:
-        ended = Ended(127, False, 0.0, 1.0, b"", "", "env: no such file\n")
-        found = trial_tree.found_of_test("sum_test", ended, self.root)
-        self.assertEqual((found.verdict, found.is_kill), (verdicts.NOT_RUN, False))
-
-    def test_a_program_without_a_report_has_not_passed(self) -> None:
-        ended = Ended(0, False, 0.0, 1.0, b"", "[ RUN      ] Sum.IsRight\n", "")
-        found = trial_tree.found_of_test("sum_test", ended, self.root)
-        self.assertEqual(found.verdict, verdicts.CRASHED)
+        for status, is_late, stdout, expected in (
+            (-6, True, begun, ("sum_test: Sum.Ends", verdicts.TOO_SLOW, True)),
+            (0, False, begun, ("sum_test: Sum.Ends", verdicts.CRASHED, True)),
+            (127, False, "", ("sum_test", verdicts.NOT_RUN, False)),
+        ):
+            ended = Ended(status, is_late, 0.0, 1.0, b"", stdout, "")
+            found = trial_tree.found_of_test("sum_test", ended, self.root)
+            self.assertEqual((found.task, found.verdict, found.is_kill), expected)
 
 
 class TreeTest(MutantsTest):
@@ -344,10 +325,7 @@ class TreeTest(MutantsTest):
             self.assertEqual(end.read(), b"")
 
     def test_a_patch_applies_below_another_repository(self) -> None:
-        (self.root / ".git").mkdir()
-        self.file(".git/HEAD", "ref: refs/heads/main\n")
-        self.file(".git/objects/x")
-        self.file(".git/refs/x")
+        git(self.root, "init", "--quiet")
         tree = self.file("build/tree/lsm/sums.cc", SOURCE).parents[1]
         with mock.patch.dict(os.environ, {"GIT_DIR": str(self.root / ".git")}):
             self.assertIsNone(apply(tree, TWICE))
