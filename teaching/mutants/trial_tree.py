@@ -223,7 +223,7 @@ class TrialTree:
 
     def _run_cases(self, program: str, settings: Sequence[str], limit: int) -> Found:
         """Runs a test program for up to `limit` seconds, with `settings` in its environment."""
-        with tempfile.TemporaryDirectory(prefix=f"{program}-", dir=self._logs) as results:
+        with tempfile.TemporaryDirectory(dir=self._logs, ignore_cleanup_errors=True) as results:
             words = ["env", *settings, f"GTEST_OUTPUT=xml:{results}/"]
             ended = task_process.run(
                 [*words, self._workspace.program(PRESET, program), "--gtest_fail_fast"],
