@@ -30,7 +30,7 @@ from .imports import TESTS, module_of
 RELEASE = "30b629e"
 
 # ./tinykv lint --new has passed at this commit. docs/internals/testing.md says when to move it.
-CLEAN = "2ffc1175"
+CLEAN = "99b556ac"
 
 # If this file differs from that of CLEAN in more than comments, any file may have a new finding.
 SETTINGS = ".clang-tidy"
