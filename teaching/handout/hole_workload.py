@@ -94,7 +94,8 @@ class Workload:
             return self._call("a", "KvPrewrite", "kvrpcpb.PrewriteRequest", request) == b""
 
         self._ctl.until("a key is locked", is_locked)
-        expect("the locked key", self._ctl.objects("get", "a")[0]["value"], "2")
+        # The database calls the student's Scan() only if a lock is in the way.
+        expect("the locked key", self._ctl.objects("scan")[0]["value"], "2")
 
     def _select(self) -> None:
         for id_ in range(4):
