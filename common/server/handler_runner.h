@@ -38,14 +38,12 @@ concept ResponseWithData =
     (requires(Response r) { r.locks(); });
 
 // Returns whether a request begins in the pool. The steps of a query do not show what it computes,
-// and a scan of locks may also write. A search for garbage would use up its budget, and so would
-// many keys with two seeks each.
+// and a scan of locks may also write. Many keys, with two seeks each, would use up their budget.
 template <typename Request>
 bool IsSurelyLong(const Request& request) {
   if constexpr (std::is_same_v<Request, kvrpcpb::BatchGetRequest>)
     return 2 * ReadBudget::kStepsOfSeek * request.keys_size() > ReadBudget::kSteps;
-  return std::is_same_v<Request, coprocessor::Request> ||
-         std::is_same_v<Request, kvrpcpb::GCRequest> || requires { request.max_version(); };
+  return std::is_same_v<Request, coprocessor::Request> || requires { request.max_version(); };
 }
 
 class HandlerRunner {
@@ -122,13 +120,13 @@ class HandlerRunner {
   // thread, fill in the response, and count it. It takes no lock.
   template <typename Request, typename Response>
   void Run(Method& method, const Handler<Request, Response>& handler, UnaryCall& call) {
-    // Other calls read only the keys that they name.
-    const bool has_budget =
-        call.kind() == CallKind::kReading || call.kind() == CallKind::kSearching;
+    // The check of a transaction's reads is urgent, but only reads, too.
+    const bool only_reads =
+        call.kind() == CallKind::kReading || std::is_same_v<Request, kvextpb::RangesRequest>;
     switch (gate_.Enter()) {
       case RequestGate::Verdict::kEntered:
         // Run the handler on this thread until it first suspends.
-        return StartCoroutine(InlineExecutor(has_budget ? &call.budget() : nullptr),
+        return StartCoroutine(InlineExecutor(only_reads ? &call.budget() : nullptr),
                               Handle(method, handler, call));
       case RequestGate::Verdict::kFull:
         method.Count(Outcome::kBusy);

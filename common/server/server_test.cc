@@ -180,25 +180,6 @@ TEST_F(ServerTest, RunsALongReadAgainOnAnotherThread) {
   EXPECT_NE(threads[0], threads[1]);
 }
 
-TEST_F(ServerTest, RunsALongSearchForLocksAgainOnAnotherThread) {
-  std::vector<std::thread::id> threads;
-  handlers_.kv_resolve_lock = [&](const kvrpcpb::ResolveLockRequest&)
-      -> asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> {
-    threads.push_back(std::this_thread::get_id());
-    ReadBudget* const budget = ReadBudget::Current();
-    if (budget != nullptr && budget->Spend(ReadBudget::kSteps, 0) && !budget->Spend(1, 0))
-      co_return budget->status();
-    co_return kvrpcpb::ResolveLockResponse();
-  };
-  Start();
-  grpc::ClientContext context;
-  kvrpcpb::ResolveLockResponse response;
-  ASSERT_TRUE(stub_->KvResolveLock(&context, {}, &response).ok());
-  EXPECT_FALSE(response.has_region_error());
-  ASSERT_EQ(threads.size(), 2u);
-  EXPECT_NE(threads[0], threads[1]);
-}
-
 TEST_F(ServerTest, StopsALongReadWhoseCallerHasGone) {
   std::counting_semaphore<> attempts(0);
   AnswerGetsWith([&]() -> Answer {

@@ -57,21 +57,19 @@ std::vector<Rpc> TinyKvRpcs(const TinyKvHandlers& handlers, HandlerRunner& runne
   add("KvScanLock", kRead, kReading, kTransactions, handlers.kv_scan_lock);
   add("Coprocessor", kRead, kReading, kCoprocessor, handlers.coprocessor);
   // A reader needs the next two calls to get past the locks of clients that have died.
-  const auto by_role = [&](const char* name, CallKind kind, const auto& trusted,
-                           const auto& for_reader) {
-    rpcs.push_back({Concat(kPathPrefix, name), kRead, kind,
+  const auto by_role = [&](const char* name, const auto& trusted, const auto& for_reader) {
+    rpcs.push_back({Concat(kPathPrefix, name), kRead, kUrgent,
                     ByRole(kWrite, serve(name, kTransactions, trusted),
                            serve(name, kTransactions, for_reader))});
   };
-  by_role("KvCheckTxnStatus", kUrgent, handlers.kv_check_txn_status,
+  by_role("KvCheckTxnStatus", handlers.kv_check_txn_status,
           handlers.kv_check_txn_status_for_reader);
-  by_role("KvResolveLock", kSearching, handlers.kv_resolve_lock,
-          handlers.kv_resolve_lock_for_reader);
+  by_role("KvResolveLock", handlers.kv_resolve_lock, handlers.kv_resolve_lock_for_reader);
   add("KvPrewrite", kWrite, kWriting, kTransactions, handlers.kv_prewrite);
   add("KvCommit", kWrite, kUrgent, kTransactions, handlers.kv_commit);
   add("KvBatchRollback", kWrite, kUrgent, kTransactions, handlers.kv_batch_rollback);
   add("KvTxnHeartBeat", kWrite, kUrgent, kTransactions, handlers.kv_txn_heart_beat);
-  add("KvGC", kAdmin, kSearching, kTransactions, handlers.kv_gc);
+  add("KvGC", kAdmin, kUrgent, kTransactions, handlers.kv_gc);
   add("StoreStatus", kRead, kUrgent, kStatus, handlers.store_status);
   add("Backup", kAdmin, kUrgent, kBackup, handlers.backup);
   add("Check", kAdmin, kUrgent, kCheck, handlers.check);

@@ -60,7 +60,7 @@ void InstallTinyKvCalls(Server& server, DatabaseCalls& to) {
   add("KvLockWaits", Role::kRead, kUrgent,
       Handler<kvextpb::LockWaitsRequest, kvextpb::LockWaitsResponse>(
           std::bind_front(ListWaits, std::ref(locks), std::ref(to.serializable))));
-  add("KvCheckReads", Role::kWrite, kSearching,
+  add("KvCheckReads", Role::kWrite, kUrgent,
       Bound(to.serializable, &SerializableCalls::KvCheckReads));
   add("KvReserve", Role::kWrite, kReading, Bound(to.serializable, &SerializableCalls::KvReserve));
 }
@@ -90,7 +90,7 @@ void InstallTikvCalls(const StoreParts& parts, DatabaseCalls& to) {
       "KvCleanup", kUrgent, std::bind_front(TikvCleanup, check),
       std::bind_front(TikvCleanup, check_for_reader));
   service.AddByRole<tikvpb::ResolveLockRequest, kvrpcpb::ResolveLockResponse>(
-      "KvResolveLock", kSearching, std::bind_front(TikvResolveLock, std::ref(txn), to.ask_primary),
+      "KvResolveLock", kUrgent, std::bind_front(TikvResolveLock, std::ref(txn), to.ask_primary),
       std::bind_front(TikvResolveLockForReader, resolve_for_reader));
   service.Add("KvBatchRollback", kWrite, kUrgent, Bound(to.async, &AsyncCommits::TikvRollBack));
   service.Add("KvCheckSecondaryLocks", kWrite, kUrgent,

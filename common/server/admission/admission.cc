@@ -138,7 +138,7 @@ class TwoQueues final : public Admission {
 
   bool TryEnter(const Message& request, Ticket& ticket) override {
     const CallKind kind = ticket.kind;
-    if (kind == kUrgent || kind == kSearching) return true;
+    if (kind == kUrgent) return true;
     AdmissionQueue& queue = QueueOf(ticket);
     static thread_local uint32_t requests = 0;
     if (++requests % kRequestsPerLook == 0 && kind != kLocking)

@@ -28,9 +28,6 @@ enum class CallKind {
   // It never waits, because others depend on it: it ends a transaction, keeps its locks alive,
   // finds a region, or comes from a server or an operator.
   kUrgent,
-  // It is urgent, too, but searches a range. So it has a ReadBudget like a read, and its handler
-  // may run twice.
-  kSearching,
   kReading,
   kWriting,
   kLocking,  // It may wait for another transaction, so its time says nothing about the load.

@@ -176,15 +176,8 @@ void Store::SendHeartbeats() {
 void Store::OnStoreHeartbeat(const Incoming& heartbeat, Touched& touched) {
   const StoreId store = heartbeat.from.store_id();
   if (!watch_.Hear(store, heartbeat.running_since)) return;
-  // The region's peer on that store may have missed something, or may have lost its leadership. If
-  // a third store leads, it may not have noticed a silence. A follower that woke alone would then
-  // miss its heartbeats, and campaign.
-  const auto is_concerned = [store](const Peer& peer) {
-    const metapb::Peer* const there = FindPeerOnStore(peer.region(), store);
-    if (there == nullptr) return false;
-    return peer.core().role() == raft::Role::kLeader || peer.core().leader() == there->id();
-  };
-  WakeIf(is_concerned, touched);
+  WakeIf([store](const Peer& peer) { return FindPeerOnStore(peer.region(), store) != nullptr; },
+         touched);
 }
 
 // Wakes all peers that match.
