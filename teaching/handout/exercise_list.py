@@ -17,10 +17,11 @@ TRACK = "engine-track/"
 INTRODUCTION = """\
 # Your files
 
-These are the files that you edit, in the order of the course. All others are given. For each file,
-read the chapter, and then the comments in the header and above each hole. They say what your code
-must do. The last column has the tasks that can pass once you have finished this file and those
-above it. Run one with `./tinykv grade --only TASK`.
+These are the files that you edit, in the order of the course. If your course has not released a
+part yet, its files are not listed. All others are given. For each file, read the chapter, and then
+the comments in the header and above each hole. They say what your code must do. The last column has
+the tasks that can pass once you have finished this file and those above it. Run one with
+`./tinykv grade --only TASK`.
 """
 COLUMNS = ("file", "holes", "header", "chapter", "tasks")
 
